@@ -27,6 +27,7 @@ class PodLife:
     began: float
     ended: float | None = None
     failed: bool = False
+    deleted: bool = False  # while its command ran
     done: float | None = None
     port: int = 0  # of its sidecar's metrics, while it runs
 
@@ -74,6 +75,7 @@ class Kubelet:
             while command and command.running and metadata["name"] in self._wanted:
                 time.sleep(0.1)
             if command and command.running:
+                life.deleted = True
                 command.terminate()
             life.failed = bool(command and command.wait(60))
             # A second SIGTERM would keep the sidecar from releasing the lease.

@@ -5,6 +5,7 @@ Each job has a namespace of its own, so an alert's namespace names its job.
 
 import collections
 import dataclasses
+import itertools
 import math
 from collections.abc import Iterable
 
@@ -32,6 +33,16 @@ def failed(done: list[float], failures: list[float]) -> list[Span]:
     for at in sorted(failures):
         spans.setdefault(min((one for one in done if one > at), default=math.inf), at)
     return [(begin, end) for end, begin in spans.items()]
+
+
+def raised(firing: dict[float, list[Alert]]) -> collections.Counter[tuple[str, str]]:
+    """By namespace and name, how often an alert has begun to fire."""
+    return collections.Counter(
+        (one.get("namespace", ""), one["alertname"])
+        for before, alerts in itertools.pairwise([[], *firing.values()])
+        for one in alerts
+        if one not in before
+    )
 
 
 @dataclasses.dataclass

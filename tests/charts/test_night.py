@@ -1,4 +1,4 @@
-"""A night of mixed faults in 16 minutes: Prometheus pages for the jobs whose work is missing.
+"""A night of mixed faults in 21 minutes: Prometheus pages once for each job whose work is missing.
 
 The API server, its controllers, the chart's policies and rules, and all their times are real. Pods
 are processes. Two releases watch the same jobs: the monitor of one dies, and that of the other,
@@ -20,13 +20,15 @@ import yaml
 from administrator import Administrator
 from cluster import PATHS
 from job_kubelet import MERGE, Kubelet, PodLife
-from night_ledger import NEWS, Alert, Span, Tally, failed, missed
+from night_ledger import Alert, Span, Tally, failed, missed, raised
 from policy_reload import wait_for_reload
 from test_restore import Plane
+from tests.harness.guarded_writers import PYTHON
 from tests.harness.helm import CHART, Helm
 from tests.harness.job_pods import JobPod, runs
 from tests.harness.manifests import pod_template, workload
 from tests.harness.monitor import Monitor
+from tests.harness.process import Process
 from tests.harness.prometheus import Prometheus
 from tests.harness.waiting import eventually
 
@@ -34,26 +36,54 @@ pytestmark = [pytest.mark.thorough, pytest.mark.injection]
 
 # Seconds of the night.
 DEATH, DELETION, MENDING, RESTART, REMOVAL = 20, 25, 295, 296, 325
-BLIND, LATE, BACK, DAWN = 385, 415, 665, 965
+BLIND, LATE, BACK, DAWN = 385, 415, 665, 1235
 PERIOD = GRACE = 30
+MAX_RUNTIME, WITHOUT_POD, EXPECTED_WITHIN = 10, 900, 180
 LONG = "-with-a-name-of-the-greatest-length-that-fits"
 # Each is a namespace. Those with "late" begin to fail while the monitors are blind.
-SCHEDULES = "fine", "dead-process", "dead-pod", "failing", "mended", "late"
+SCHEDULES = "fine", "dead-process", "dead-pod", "failing", "mended", "late", "flaky"
+# Programs with the Python client, and the default of --overdue-after.
+PROGRAMS = "hung", "crashing"
+PROGRAM = f"""
+import os, sys, threading, time, tenure
+
+def bill(run):
+    hangs = os.path.exists(sys.argv[1] + ".broken")
+    with open(sys.argv[1] + (".hangs" if hangs else ".done"), "a") as ledger:
+        print(int(time.time()), file=ledger)
+    if hangs:
+        threading.Event().wait()
+    run.complete()
+
+tenure.schedule("bill", "@every {PERIOD}s", bill, max_runtime={MAX_RUNTIME}, retries=3)
+"""
 CRONJOBS = {  # with their backoffLimit
     "cron-fine": 0, "cron-failing": 1, "cron-mended": 0, "cron-late": 0, "cron-suspended": 0,
     "cron-retrying": 6, "cron-retrying-long": 6, "cron-deleted": 0, "cron-deleted-long": 0,
+    "cron-replace": 0,
 }  # fmt: skip
 DELETED = "cron-deleted", "cron-deleted-long"
-NAMESPACES = [*SCHEDULES, *CRONJOBS, "one-off", "one-off-failing", "queue"]
+NAMESPACES = [*SCHEDULES, *PROGRAMS, *CRONJOBS, "one-off", "one-off-failing", "queue"]
+KEY, LEASE = {"group": "shop", "key": "bill"}, {"lease": "work"}
 LISTED = [
-    {"expectWithin": "3m", "for": "2m", "namespace": namespace, **what}
-    for what, namespaces in (
-        ({"group": "shop", "key": "bill"}, ("fine", "dead-pod")),
-        ({"lease": "work"}, ("cron-fine", "cron-failing", "queue")),
+    {"expectWithin": f"{within}s", "for": "3m", "namespace": namespace, **what}
+    for namespace, what, within in (
+        ("fine", KEY, EXPECTED_WITHIN), ("cron-fine", LEASE, EXPECTED_WITHIN),
+        ("queue", LEASE, EXPECTED_WITHIN), ("one-off", LEASE, EXPECTED_WITHIN),
+        # Their schedules page first.
+        ("dead-pod", KEY, 2 * EXPECTED_WITHIN), ("cron-failing", LEASE, 2 * EXPECTED_WITHIN),
     )
-    for namespace in namespaces
-]
-OTHER_PAGES = "TenureJobOverdue", "TenureRunOverdue"
+]  # fmt: skip
+UNDONE = {
+    "dead-process", "dead-pod", "failing", "mended", "late", *PROGRAMS,
+    "cron-failing", "cron-mended", "cron-late", "one-off-failing",
+}  # fmt: skip
+# Each incident's namespace, with its only alert.
+INCIDENTS = [
+    *((name, "TenureJobNotDone") for name in UNDONE),
+    *((name, "TenureJobAbandoned") for name in DELETED),
+    ("flaky", "TenureJobFailed"), ("one-off", "TenureRunOverdue"), ("", "TenureMonitorDown"),
+]  # fmt: skip
 OPERATOR = "--api-versions=monitoring.coreos.com/v1/PrometheusRule"
 IMAGE = "--set=sidecar.image.repository=registry.example.com/tenure"
 
@@ -158,6 +188,10 @@ class Night:
         name = life.cronjob
         if name == "queue":
             return "sleep 17"
+        if name == "cron-replace":
+            # Every other Job hangs, and still has the lease when its replacement starts.
+            hangs = self.lives(name).index(life) % 2 == 0
+            return "trap '' TERM; sleep 75; exit 137" if hangs else "true"
         attempts = sum(one.job == life.job for one in self.lives(name))
         fails = (
             name.endswith("-failing")
@@ -173,27 +207,51 @@ class Night:
         made = workload(kind, pod_template(notes), name)
         job = made["spec"]
         if kind == "CronJob":
-            made["spec"] |= {"schedule": "* * * * *", "concurrencyPolicy": "Forbid"}
+            policy = "Replace" if namespace == "cron-replace" else "Forbid"
+            made["spec"] |= {"schedule": "* * * * *", "concurrencyPolicy": policy}
             job = made["spec"]["jobTemplate"]["spec"]
         job["backoffLimit"] = retries
         self.plane.request("POST", PATHS[kind].format(namespace), made)
 
     def begin(self) -> None:
         """The first firing of every job is at the next full minute."""
-        self.origin = (time.time() + 15) // 60 * 60 + 60
-        time.sleep(-self.now() - 14)
+        # Only the declarations have to fall into the period before it.
+        for name in *SCHEDULES, *PROGRAMS:
+            flags = f"--kubeconfig={self.plane.admin}", f"--namespace={name}", "--group=shop"
+            self._pods[name] = JobPod(self.folder, self.started, name, *flags)
+            (self.folder / f"{name}.done").touch()
+        self.break_schedules("failing", "mended")
+        self.origin = (time.time() + PERIOD) // 60 * 60 + 60
+        time.sleep(-self.now() - PERIOD + 1)
+        for name in SCHEDULES:
+            path = self.folder / name
+            work = f"test ! -e {path}.broken && date +%s >> {path}.done"
+            flags = [f"--overdue-after={GRACE}s"]
+            if name == "flaky":
+                work = f"if rm {path}.tried; then {work}; else touch {path}.tried; exit 3; fi"
+                flags += ["--retries=1", "--retry-pause=1s"]
+            pod = self._pods[name]
+            self._commands[name] = pod.schedule("bill", f"@every {PERIOD}s", work, *flags)
+        for name in PROGRAMS:
+            self._start_program(name, PROGRAM)
         for name, retries in CRONJOBS.items():
             self._create("CronJob", name, cronjob_name(name), retries)
         self._create("Job", "one-off", "migrate-20270105")
         self._create("Job", "one-off-failing", "backfill")
-        self.break_schedules("failing", "mended")
-        for name in SCHEDULES:
-            flags = f"--kubeconfig={self.plane.admin}", f"--namespace={name}", "--group=shop"
-            self._pods[name] = pod = JobPod(self.folder, self.started, name, *flags)
-            work = f"test ! -e {self.folder}/{name}.broken && date +%s >> {self.folder}/{name}.done"
-            (self.folder / f"{name}.done").touch()
-            options = f"@every {PERIOD}s", work, f"--overdue-after={GRACE}s"
-            self._commands[name] = pod.schedule("bill", *options)
+
+    def _start_program(self, name: str, source: str) -> None:
+        words = [*PYTHON[1:], "-c", source, str(self.folder / name)]
+        socket = {"TENURE_CONTROL_SOCKET": self._pods[name].sidecar.control_socket}
+        label = f"program{len(self.started)}"
+        self._commands[name] = Process(self.folder, label, words, socket, program=PYTHON[0])
+        self.started.append(self._commands[name])
+
+    def release(self) -> None:
+        """One function begins to hang, and one program crashes before it declares its job."""
+        self.break_schedules("hung")
+        self._commands["crashing"].terminate()
+        self._commands["crashing"].wait()
+        self._start_program("crashing", "import missing_module" + PROGRAM)
 
     def break_schedules(self, *names: str) -> None:
         for name in names:
@@ -227,39 +285,44 @@ class Night:
 
     def missing(self, name: str) -> list[Span]:
         """From the ledger: the files that the work wrote, and the exits of its pods."""
-        if name in SCHEDULES:
-            lines = (self.folder / f"{name}.done").read_text().split()
-            return missed([int(line) - self.origin for line in lines], -1, PERIOD, GRACE)
+        if name == "hung":
+            return [(began + MAX_RUNTIME, math.inf) for began in self.noted("hung.hangs")]
+        if name in (*SCHEDULES, *PROGRAMS):
+            grace = WITHOUT_POD if name == "crashing" else GRACE
+            return missed(self.noted(f"{name}.done"), -1, PERIOD, grace)
         ends = collections.defaultdict(list)
+        skips = []
         for life in self.lives(name):
-            if life.failed and life.ended:
-                ends[life.job].append(life.ended - self.origin)
+            # Kubernetes has replaced or retired the Job of a deleted pod.
+            if life.ended and not life.done and not life.deleted:
+                (ends[life.job] if life.failed else skips).append(life.ended - self.origin)
         final = [max(times) for times in ends.values() if len(times) > CRONJOBS.get(name, 0)]
-        return failed([one.done - self.origin for one in self.lives(name) if one.done], final)
+        return failed(self.done(name), final + skips)
+
+    def noted(self, file: str) -> list[float]:
+        return [int(line) - self.origin for line in (self.folder / file).read_text().split()]
+
+    def done(self, name: str) -> list[float]:
+        return [one.done - self.origin for one in self.lives(name) if one.done]
 
 
 def judge(night: Night, release: Release) -> Tally:
     tally = Tally()
     tally.judge("page monitor", release.fired(alertname="TenureMonitorDown"), [(BLIND, BACK)])
-    pages = {name: night.missing(name) for name in (*SCHEDULES, *CRONJOBS)}
+    flaky = [(night.noted("flaky.done")[2], math.inf)]
+    late = [(max(night.done("one-off")) + EXPECTED_WITHIN, math.inf)]
     for name in NAMESPACES:
-        fired = release.fired(alertname="TenureJobNotDone", namespace=name, severity="critical")
-        tally.judge(f"page {name}", fired, pages.get(name, []), [(BLIND, BACK)])
-        fired = release.fired(alertname="TenureJobAbandoned", namespace=name, severity="warning")
-        tally.judge(f"warning {name}", fired, [(DELETION, REMOVAL)] * (name in DELETED))
-        fired = release.fired(alertname="TenureJobNotDone", namespace=name, severity="warning")
-        spans = [] if name in pages else night.missing(name)
-        # A warning ends while the monitor is blind.
-        fired = {now: one for now, one in fired.items() if now < BLIND or not spans}
-        tally.judge(f"warning {name}", fired, spans)
-    judged = "TenureJobNotDone", "TenureMonitorDown"
-    for now, alerts in release.firing.items():
-        for one in alerts:
-            if one["severity"] == "critical" and one["alertname"] not in judged:
-                spans = pages.get(one["namespace"], []) if one["alertname"] in OTHER_PAGES else []
-                end = max((end for begin, end in spans if begin <= now), default=-math.inf)
-                late = "resolving" if now < end + NEWS else "false page"
-                tally.add("right: another page" if now < end else late, f"{one} at {now:.0f}")
+        missing, scheduled = night.missing(name), name in (*SCHEDULES, *PROGRAMS, *CRONJOBS)
+        for alert, severity, spans in (
+            ("TenureJobNotDone", "critical", missing * scheduled),
+            ("TenureJobNotDone", "warning", missing * (not scheduled)),
+            ("TenureJobAbandoned", "warning", [(DELETION, REMOVAL)] * (name in DELETED)),
+            ("TenureJobFailed", "warning", flaky * (name == "flaky")),
+            ("TenureRunOverdue", "critical", late * (name == "one-off")),
+        ):
+            kind = "page" if severity == "critical" else "warning"
+            fired = release.fired(alertname=alert, namespace=name, severity=severity)
+            tally.judge(f"{kind} {alert} {name}", fired, spans, [(BLIND, BACK)])
     return tally
 
 
@@ -279,7 +342,7 @@ def test_prometheus_pages_for_exactly_the_jobs_whose_work_is_missing(
         pods = "/api/v1/namespaces/tenure-system/pods"
         eventually(lambda: len(plane.request("GET", pods)["items"]) == 2, 90, "a pod is refused")
         events: list[tuple[float, Callable[[], object]]] = [
-            (DEATH, night.kill), (DELETION, night.retire_cronjobs),
+            (DEATH, night.kill), (DEATH, night.release), (DELETION, night.retire_cronjobs),
             (MENDING, (folder / "mended.broken").unlink),
             (RESTART, dying.delete_monitor), (REMOVAL, night.remove_records),
             (REMOVAL + 5, dying.start_monitor),
@@ -304,21 +367,26 @@ def test_prometheus_pages_for_exactly_the_jobs_whose_work_is_missing(
         tallies = [judge(night, release) for release in (dying, limited)]
         for release, tally in zip((dying, limited), tallies, strict=True):
             counts = sorted(tally.counts.items())
-            print(release.name, *counts, *release.story(), *tally.wrong, sep="\n")
+            alerts = f"{raised(release.firing).total()} alerts for {len(INCIDENTS)} incidents"
+            print(release.name, *counts, alerts, *release.story(), *tally.wrong, sep="\n")
         assert not night.kubelet.errors
         assert not [one for tally in tallies for one in tally.wrong]
-
-        # The faults have happened. On a busy machine, a healthy job may also be late for a moment.
-        failing = {"cron-failing", "cron-mended", "cron-late", "one-off-failing"}
-        assert {name for name in NAMESPACES if night.missing(name)} >= {*SCHEDULES[1:], *failing}
-        for name in "cron-retrying", "cron-retrying-long", "one-off", "queue", *DELETED:
-            assert any(one.done for one in night.lives(name)), name
         for release in dying, limited:
-            assert any(release.fired(alertname="TenureMonitorDown").values())
-            for name in "late", "cron-late":
-                assert any(release.fired(alertname="TenureJobNotDone", namespace=name).values())
-            for alert in OTHER_PAGES:
-                assert any(release.fired(alertname=alert, namespace="dead-pod").values())
+            assert raised(release.firing) == collections.Counter(INCIDENTS)
+            last = {one["labels"]["namespace"]: one["annotations"]
+                    for one in release.prometheus.alerts() if one["state"] == "firing"}  # fmt: skip
+            assert last["hung"]["summary"].endswith("bill in hung has not done its work: failing")
+            assert last["crashing"]["summary"].endswith(": overdue")
+            assert {name for name in last if "forget" in last[name]["description"]} == {
+                "crashing", "dead-process", "dead-pod",
+            }  # fmt: skip
+
+        # The faults have happened, and no others.
+        assert {name for name in NAMESPACES if night.missing(name)} == UNDONE
+        for name in "cron-retrying", "cron-retrying-long", "one-off", "queue", *DELETED:
+            assert night.done(name), name
+        replaced = sum(one.deleted for one in night.lives("cron-replace"))
+        assert len(night.done("cron-replace")) >= replaced - 1 >= DAWN // 120 - 1
         # In the queue, lingering samples have shown two holders.
         holders = 'sum(tenure_lease_held{namespace="queue"})'
-        assert dying.prometheus.ask(f"max_over_time({holders}[15m:5s]) > 1")
+        assert dying.prometheus.ask(f"max_over_time({holders}[20m:5s]) > 1")
