@@ -23,8 +23,8 @@ FIRING = 'ALERTS{alertname="TenureJobNotDone",alertstate="firing",group="shop",n
 
 
 @pytest.fixture
-def admin(tmp_path, own_plane, started, helm):  # noqa: F811
-    made = Administrator(tmp_path, started, own_plane, helm)
+def admin(tmp_path, empty_plane, started, helm):  # noqa: F811
+    made = Administrator(tmp_path, started, empty_plane, helm)
     made.enter("jobs")
     made.install_chart(
         f"--set 'groups[0].name=shop,groups[0].namespace={made.namespace}'",
