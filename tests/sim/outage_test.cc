@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "tests/sim/caller.h"
 #include "tests/sim/calm_world.h"
@@ -150,6 +151,61 @@ TEST_P(OutageOfAllPods, DelaysTheSuccessorOfADeadHolderByALeaseDuration) {
     pods.Outage(&Link::refused, pods.world.scene().chance.Between(16s, 60s));
     pods.Run(15s + 700ms);  // A caller polls twice a second.
     EXPECT_EQ(pods.entries(), 2) << "seed " << seed;
+  }
+}
+
+// Seconds down and up, as with an API server in a crash loop.
+constexpr std::pair<Duration, Duration> kSpells[] = {
+    {12s, 8s}, {16s, 8s}, {15s, 5s}, {40s, 10s}};
+
+TEST_P(OutageOfAllPods, OnlyPausesTheWaitForADeadHolderIfItRecurs) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    StubbornClients pods(seed, GetParam());
+    const auto [down, up] = kSpells[seed % 4];
+    pods.world.node(pods.holder()).Crash(1h);
+    pods.Run(pods.world.scene().chance.Between(0s, 10s));
+    // A lease duration of good time, although each return is noticed late.
+    for (Duration good = 0s; good < 30s; good += up) {
+      pods.Outage(seed % 8 < 4 ? &Link::refused : &Link::partitioned, down);
+      pods.Run(up);
+    }
+    EXPECT_GE(pods.entries(), 2) << "seed " << seed;
+  }
+}
+
+TEST_P(OutageOfAllPods, LetsALiveHolderReturnEachTimeIfItRecurs) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    StubbornClients pods(seed, GetParam());
+    const auto [down, up] = kSpells[seed % 4];
+    for (int spell = 0; spell < 8; ++spell) {
+      pods.Outage(seed % 8 < 4 ? &Link::refused : &Link::partitioned, down);
+      pods.Run(up);
+    }
+    EXPECT_EQ(pods.entries(), 1) << "seed " << seed;
+  }
+}
+
+TEST_P(OutageOfAllPods, IsNotShortenedByABriefOneThatOnlyStandbysSawEnd) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    StubbornClients pods(seed, GetParam());
+    pods.Outage(&Link::refused, 1s, /*lag=*/3s);
+    pods.Outage(&Link::refused, 60s, /*lag=*/3s);
+    pods.Run(60s);
+    EXPECT_EQ(pods.entries(), 1) << "seed " << seed;
+  }
+}
+
+// As when a webhook starts later than the API server.
+TEST_P(OutageOfAllPods, MayEndForReadsLongBeforeWrites) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    StubbornClients pods(seed, GetParam());
+    for (int pod = 0; pod < kOutagePods; ++pod)
+      pods.Cut(pod, &Link::writes_lost, true);
+    pods.Outage(&Link::refused, 20s);
+    pods.Outage(&Link::writes_lost,
+                pods.world.scene().chance.Between(30s, 60s));
+    pods.Run(60s);
+    EXPECT_EQ(pods.entries(), 1) << "seed " << seed;
   }
 }
 

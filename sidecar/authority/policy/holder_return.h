@@ -2,8 +2,10 @@
 //
 // Its work may still run, because a sidecar cannot kill a client, or it may
 // have a completed run to record. A standby that was cut off too cannot tell
-// that holder from a dead one, so it leaves it time to reacquire. The holder
-// in turn learns here whether any other pod has come between its terms.
+// that holder from a dead one, so it leaves it time to reacquire. The time
+// between outages counts against that wait, or a dead holder would stay for as
+// long as they recur. The holder in turn learns here whether any other pod has
+// come between its terms.
 //
 // Thread safety: one thread at a time.
 #ifndef TENURE_AUTHORITY_POLICY_HOLDER_RETURN_H_
@@ -38,12 +40,25 @@ class HolderReturn {
   std::int64_t ours_since() const { return ours_since_; }
 
  private:
+  // The outages since the holder's last write.
+  struct Outages {
+    std::optional<Duration> longest;  // at most a lease duration
+    Duration between{0};
+    std::optional<Instant> ended;  // the last one, unless it goes on
+    bool hit_acquisition = false;
+  };
+
+  void OnAnswer(const Response& response);
+  void OnFailure(const Response& response);
+  bool WritesFail() const;
+  Duration LongestTry() const;
   bool AnotherSidecarHolds() const;
   void Wait(Duration time);
 
   const LeaseKernel& kernel_;
   const Pacer& pacer_;
   Deadline turn_;
+  Outages outages_;
   std::optional<Instant> failing_since_;  // all of our requests
   // The server failed to process an acquisition of this resource version.
   std::optional<std::string> outage_on_;
