@@ -5,7 +5,8 @@
 
 Ten times a second it asks the sidecar; while the lease is held it writes one row
 with the generation. --between runs between the asking and the write: that is
-where a pause does its harm, and why the store compares.
+where a pause does its harm, and why the store compares. Longer work must ask again
+within two minutes, or a standby takes the holder for broken and replaces it.
 
 If the store refuses the real holder, the cluster has forgotten generations (it
 was moved or restored). The app then tells the sidecar what the store knows.

@@ -8,7 +8,9 @@ void ApplicationInputs::On(const Asked& input) {
   if (kernel_.OnAsked(input)) return;
   Demand& demand = policies_.turns.demand();
   demand.OnPoll(input.last);
-  if (kernel_.holding() && input.validity > Duration{0}) demand.OnToldHeld();
+  if (!kernel_.holding()) return;
+  demand.OnPollInTerm(input.last);
+  if (input.validity > Duration{0}) demand.OnToldHeld();
 }
 
 void ApplicationInputs::On(const Urgent&) {

@@ -45,6 +45,15 @@ def test_the_holder_keeps_each_tick_although_the_standby_polls_first(pair):
         assert one.get("/v1/generation").status == 200
 
 
+def test_a_standby_that_polls_leaves_the_holder_a_long_round(pair):
+    one, two = pair()
+    assert one.get("/v1/generation").status == 200
+    for _ in range(25):
+        assert two.get("/v1/generation").status == 409
+        time.sleep(1)
+    assert one.get("/v1/generation").status == 200
+
+
 @pytest.mark.quick
 def test_a_pod_that_never_polls_loses_the_lease_to_one_that_does(pair):
     _, two = pair()

@@ -95,6 +95,11 @@ Activity ActivityOf(const LeaseRecord& record) {
   return Activity::kUnknown;
 }
 
+bool IsUnused(const LeaseRecord& record) {
+  return ActivityOf(record) == Activity::kIdle &&
+         (record.activity + " ").contains(" idle 0 ");
+}
+
 std::string_view PodOf(std::string_view identity) {
   // From the right: a host's name may have a '_' of its own.
   identity = identity.substr(0, identity.rfind('_'));

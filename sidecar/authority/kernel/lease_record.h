@@ -97,6 +97,8 @@ bool IsWorking(Activity activity);            // kWatch or kCommand
 std::string ActivityReport(std::int64_t generation, Activity activity,
                            std::uint64_t count);
 Activity ActivityOf(const LeaseRecord& record);
+// Idle with a COUNT of 0: the holder's application has begun no work.
+bool IsUnused(const LeaseRecord& record);
 
 // "pod-a" of the identity "pod-a_UID_RANDOM".
 std::string_view PodOf(std::string_view identity);

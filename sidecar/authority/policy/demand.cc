@@ -15,6 +15,9 @@ constexpr Duration kExecSilence = std::chrono::seconds(10);
 // Three polls on one schedule enclose a whole tick of every other pod on that
 // schedule, however their phases and delays differ. Two polls do not.
 constexpr int kPollsToRequest = 3;
+// A holder that polls may work for this long before it polls again. The
+// kubelet's pauses in a crash loop grow beyond it.
+constexpr Duration kLongestRound = std::chrono::minutes(2);
 // Closer polls count once: they are retries, or several workers in one tick.
 constexpr Duration kPollSpacing = std::chrono::milliseconds(2500);
 // A client may close its watch only to open the next one.
@@ -68,10 +71,15 @@ void Demand::OnTermLeft(const Instant& now, Duration validity) {
 }
 
 void Demand::OnGivenUp() {
-  job_works_ = false;
+  job_works_ = used_ = false;
   term_left_.reset();
   regular_use_.Forget();
   given_up_ = true;
+}
+
+void Demand::OnWorkEnded(const Instant& now) {
+  work_ended_ = now;
+  used_ = true;
 }
 
 void Demand::OnJobEnded(bool requested) {
@@ -101,6 +109,11 @@ void Demand::OnPoll(const Instant& now) {
   polled_ = now;
 }
 
+// Another thread answers polls, so this one may precede the acquisition.
+void Demand::OnPollInTerm(const Instant& polled) {
+  if (ShortestElapsed(polled, acquired_) == Duration{0}) used_ = true;
+}
+
 void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                       const Instant& now) {
   if (after.wanted != before.wanted) {
@@ -115,7 +128,10 @@ void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   // The polls still count after a release, so that the requester goes first.
   if (after.holder.empty()) return;
   holder_stuck_ = HolderIsStuck(after);
-  if (after.holder != identity_) others_turn_ = Deadline{};
+  if (after.holder != identity_) {
+    others_turn_ = Deadline{};
+    used_ = false;
+  }
   if (after.holder != before.holder) {
     handed_over_ = HandedTo(before).has_value();
     ForgetPolls();
@@ -171,15 +187,26 @@ bool Demand::IsStuck(const Instant& now) const {
          Left(kStuckAfter, first_record_, now) == Duration{0};
 }
 
+// A Job's containers wait for the decision, so they cannot ask yet.
+bool Demand::Overtakes(const Instant& now) const {
+  return await_decision_ && holder_stuck_ && !IsStuck(now);
+}
+
 bool Demand::Requests(const Instant& now) const {
-  // A Job's containers wait for the decision, so they cannot ask yet.
-  const bool overtakes = await_decision_ && holder_stuck_ && !IsStuck(now);
-  return Declared(now) || overtakes || unmatched_polls_ == kPollsToRequest;
+  return Declared(now) || Overtakes(now) || unmatched_polls_ == kPollsToRequest;
+}
+
+bool Demand::HolderMayBeInRound(const LeaseRecord& record,
+                                const Instant& now) const {
+  return ActivityOf(record) == Activity::kIdle && !IsUnused(record) &&
+         HolderIdleFor(record, now) < kLongestRound;
 }
 
 std::string Demand::RequestFor(const LeaseRecord& record,
                                const Instant& now) const {
   if (!Requests(now)) return "";
+  if (!Declared(now) && !Overtakes(now) && HolderMayBeInRound(record, now))
+    return "";
   // Rule 5 holds back only an idle holder. A request that has the mark keeps
   // it, so that it is not rewritten whenever the holder's activity changes.
   if (JobDeclaredFor(now) > Duration{0} &&

@@ -43,6 +43,7 @@ class Demand {
   void OnExecLeft(const std::string& id, const Instant& now);
   void OnWatch(bool open, const Instant& now);
   void OnPoll(const Instant& now);
+  void OnPollInTerm(const Instant& polled);  // in addition to OnPoll
   // A Job that asks once then works until its pod ends.
   void OnToldHeld() { job_works_ = await_decision_; }
   // A client left its term normally. A response now would last for `validity`.
@@ -50,7 +51,7 @@ class Demand {
   // A job failed; or a client died, fell silent, is stopping or released.
   void OnGivenUp();
   // A job or a client's term has ended, in any way.
-  void OnWorkEnded(const Instant& now) { work_ended_ = now; }
+  void OnWorkEnded(const Instant& now);
   void OnJobEnded(bool requested);
 
   // Events on the Lease.
@@ -65,8 +66,11 @@ class Demand {
   bool Yields() const { return step_aside_after_ != Duration::max(); }
   // Whether there is demand that time alone does not end.
   bool Ongoing() const { return watched_ || job_works_; }
-  // Rises whenever the application is heard of. The holder publishes it.
+  // Rises whenever the application is heard of.
   std::uint64_t activity() const { return activity_; }
+  // Whether it has polled or worked since this pod took the lease from another,
+  // and has not given up. Otherwise an idle holder publishes no activity.
+  bool used() const { return used_; }
 
   // Whether work went on for half of this term, without its last `delay`.
   bool WasBusy(const Instant& now, Duration delay) const;
@@ -75,7 +79,7 @@ class Demand {
   bool IsStuck(const Instant& now) const;
   // Rule 1.
   bool Declared(const Instant& now) const;
-  // Rules 2 and 3: whether a standby requests the lease.
+  // Rules 2 and 3: whether a standby wants the lease. Rule 3 delays a request.
   bool Requests(const Instant& now) const;
   // The value for tenure.dev/wanted; "" withdraws the request.
   std::string RequestFor(const LeaseRecord& record, const Instant& now) const;
@@ -103,6 +107,8 @@ class Demand {
   }
 
  private:
+  bool Overtakes(const Instant& now) const;
+  bool HolderMayBeInRound(const LeaseRecord& record, const Instant& now) const;
   Duration JobDeclaredFor(const Instant& now) const;
   Duration DeclaredFor(const Instant& now) const;
   void EndDeclaration(const Instant& now);
@@ -122,6 +128,7 @@ class Demand {
   std::optional<Instant> polled_;
   bool polls_seldom_ = true;  // only for holders that report no activity
   std::uint64_t activity_ = 0;
+  bool used_ = false;
   std::optional<Instant> term_left_;
   Duration validity_when_left_{0};
   RegularUse regular_use_;

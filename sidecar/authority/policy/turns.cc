@@ -259,7 +259,8 @@ Annotations Turns::Annotate(RequestKind kind) {
   const Instant& now = kernel_.now().instant;
   Annotations annotations;
   annotations.activity = OwnActivity();
-  annotations.activity_count = demand_.activity();
+  if (demand_.used() || IsWorking(annotations.activity))
+    annotations.activity_count = demand_.activity();
   if (kind == RequestKind::kAcquire) {
     // A request is made to one holder. Pods that still wait make a new one.
     if (!kernel_.record().wanted.empty()) annotations.wanted = "";

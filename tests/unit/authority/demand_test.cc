@@ -95,6 +95,35 @@ TEST_F(DemandRule, TheThirdPollBesideAnIdleHolderRequestsTheLease) {
   EXPECT_EQ(Requested(), "");
 }
 
+TEST_F(DemandRule, OnlyPollsWaitTwoMinutesForAHolderThatHasPolled) {
+  record_.activity = "7 idle 10";
+  Renew();
+  Poll(17, seconds(7));
+  EXPECT_EQ(Requested(), "");
+  demand_.OnExec("a", Now());
+  EXPECT_EQ(Requested(), "pod_uid_1 job");
+  Pass(seconds(1));
+  demand_.OnExecLeft("a", Now());
+  Poll(3, seconds(3));
+  EXPECT_EQ(Requested(), "pod_uid_1");
+}
+
+TEST_F(DemandRule, OnlyAPollInTheTermOrWorkUsesTheLease) {
+  const Instant as_standby = Now();
+  Pass(milliseconds(1));
+  demand_.OnAcquired(Now());
+  demand_.OnPollInTerm(as_standby);
+  EXPECT_FALSE(demand_.used());
+  demand_.OnPollInTerm(Now());
+  EXPECT_TRUE(demand_.used());
+  demand_.OnGivenUp();
+  EXPECT_FALSE(demand_.used());
+  demand_.OnWorkEnded(Now());
+  EXPECT_TRUE(demand_.used());
+  Renew();
+  EXPECT_FALSE(demand_.used()) << "another pod holds";
+}
+
 TEST_F(DemandRule, ABurstOfPollsCountsOnce) {
   Poll(49, milliseconds(100));
   EXPECT_EQ(Requested(), "");
