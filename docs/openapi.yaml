@@ -365,6 +365,21 @@ paths:
         '409': {$ref: '#/components/responses/NotGranted'}
         '503': {$ref: '#/components/responses/NotGranted'}
         default: {$ref: '#/components/responses/Refused'}
+  /v1/stopping:
+    post:
+      operationId: stopping
+      x-tenure-listeners: [status, control]
+      summary: Report that the pod is stopping. The status port does not serve it.
+      description: |
+        With --await-decision, other Jobs then wait for this pod instead of skipping their
+        work. The pod keeps its lease.
+      responses:
+        '200':
+          description: Noted.
+          content:
+            text/plain: {schema: {type: string}}
+            application/json: {schema: {$ref: '#/components/schemas/Stopping'}}
+        default: {$ref: '#/components/responses/Refused'}
   /v1/locks:
     get:
       operationId: locks
@@ -855,6 +870,11 @@ components:
       required: [decided]
       properties:
         decided: {type: boolean}
+    Stopping:
+      type: object
+      required: [stopping]
+      properties:
+        stopping: {type: boolean}
     Alive:
       type: object
       required: [alive]

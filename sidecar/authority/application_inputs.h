@@ -24,6 +24,7 @@ class ApplicationInputs {
   void On(const Asked& input);
   void On(const Watched& input) { policies_.turns.OnWatched(input.open); }
   void On(const ContainersReady&) { policies_.trials.OnContainersReady(); }
+  void On(const PodStopping&) { policies_.turns.demand().OnPodStopping(); }
   void On(const Urgent& input);
   void On(const ExecLeft& input);
   void On(const SetContention& input) { policies_.turns.OnContention(input); }

@@ -59,6 +59,7 @@ struct AuthoritySnapshot : CertaintyGrounds {
   bool saw_holder_write = false;   // see Observation::SawHolderWrite
   bool holder_of_own_job = false;  // see policy/job_mark.h
   bool holder_stuck = false;
+  bool holder_unused = false;            // see IsUnused
   std::optional<WallTime> holder_since;  // by its own clock; for people only
   std::string paused;  // the operator's reason; "": not paused
   RunLog runs;

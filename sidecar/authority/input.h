@@ -96,6 +96,9 @@ inline constexpr Duration kUrgentWithin = std::chrono::seconds(5);
 // The containers of this pod that wait for no lease are ready.
 struct ContainersReady {};
 
+// The kubelet has begun to stop the pod's containers. They may still work.
+struct PodStopping {};
+
 // Whether this lease may be contended for now; decided by LeaseSet. Without
 // permission a standby only observes, unless it `needs_slot`: then it requests
 // the lease, because it will contend for whichever slot is released.
@@ -106,10 +109,11 @@ struct SetContention {
   friend bool operator==(const SetContention&, const SetContention&) = default;
 };
 
-using Input = std::variant<Tick, RequestDone, WatchEvent, FreshRead, Asked,
-                           Watched, ExecLeft, SetContention, StartWork,
-                           FinishWork, KeepRun, ClientTerm, GiveUp, RecordRun,
-                           RaiseFloor, Drain, Urgent, ContainersReady>;
+using Input =
+    std::variant<Tick, RequestDone, WatchEvent, FreshRead, Asked, Watched,
+                 ExecLeft, SetContention, StartWork, FinishWork, KeepRun,
+                 ClientTerm, GiveUp, RecordRun, RaiseFloor, Drain, Urgent,
+                 ContainersReady, PodStopping>;
 
 }  // namespace tenure
 

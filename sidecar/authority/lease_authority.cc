@@ -197,6 +197,7 @@ AuthoritySnapshot LeaseAuthority::Snapshot() const {
   snapshot.saw_holder_write = seen.SawHolderWrite();
   snapshot.holder_of_own_job = HolderIsOfJob(record, kernel.options().job);
   snapshot.holder_stuck = HolderIsStuck(record);
+  snapshot.holder_unused = IsUnused(record);
   snapshot.holder_since = record.acquire_time;
   snapshot.paused = record.paused;
   snapshot.runs = policies.runs.Recorded();

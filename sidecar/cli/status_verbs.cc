@@ -103,6 +103,18 @@ int AskOnce(const Asked& question, const std::string& target,
                             : kExitUnreachable);
 }
 
+// The sidecar's preStop hook. The kubelet stops the pod whatever it returns.
+int ReportStopping(const ParsedFlags& flags,
+                   const config::Environment& environment) {
+  const auto sidecar = config::ReadQuestion(flags, environment);
+  if (!sidecar) return config::Refuse(sidecar.error().message, kExitUsage);
+  const Result<http::Answer> answer =
+      http::Ask(sidecar->address, {.target = "/v1/stopping", .method = "POST"},
+                sidecar->limit);
+  if (!answer) return config::Refuse(answer.error().message, kExitUnreachable);
+  return answer->status == 200 ? kExitOk : 1;
+}
+
 void PrintGeneration(const Asked& question, const StatusSummary& summary) {
   if (question.format != OutputFormat::kText) {
     std::fputs(Formatted(summary, question.format).c_str(), stdout);
@@ -193,6 +205,7 @@ int RunProbe(const config::VerbCall& call) {
   }
   const std::string which =
       flags->positionals.empty() ? "" : flags->positionals.front();
+  if (which == "pre-stop") return ReportStopping(*flags, call.environment);
   const bool hook = which == "post-start";
   if (which != "ready" && which != "live" && which != "startup" && !hook) {
     return config::Refuse(
@@ -233,12 +246,13 @@ int RunProbe(const config::VerbCall& call) {
 
 config::VerbHelp ProbeHelp() {
   return config::HelpText(
-      "probe ready|live|startup|post-start|--state=FILE [FLAGS]",
+      "probe ready|live|startup|post-start|pre-stop|--state=FILE [FLAGS]",
       "Asks a sidecar's probe port, for exec probes. Exits 0 for\n"
       "yes, 1 for no, 69 if no sidecar answers.\n"
       "\n"
       "post-start is the sidecar's postStart hook. It waits up to 30s for the\n"
       "sidecar, and then for its --await-decision. It always exits with 0.\n"
+      "pre-stop tells the sidecar of a Job that its pod is stopping.\n"
       "\n"
       "With --state it probes the command of `tenure exec` instead. It passes\n"
       "while the command waits for the lease, but fails readiness if the\n"

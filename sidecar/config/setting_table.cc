@@ -127,8 +127,9 @@ const auto kTable = std::to_array<SettingSpec>({
      "Set it if each pod has work of its own. Replicas that wait to do the "
      "same work then repeat it."},
     {kTaking, "await-decision", 0, &Settings::await_decision, "", "",
-     "For a Job that asks once: start its containers when this pod or a live "
-     "pod of another Job holds the lease, and answer 503 instead of 409 until "
+     "For a Job that asks once: start its containers when this pod or a "
+     "working pod of another Job holds the lease, and answer 503 instead of "
+     "409 until "
      "then. After a 200, keep the lease until the pod ends. "
      "Injection sets it in a Job that has only tenure.dev/lease."},
     {kTaking, "trial-timeout", 0, &Settings::trial_timeout, "DURATION", "10m",

@@ -32,6 +32,7 @@ struct ControlRequest {
     kAsked,   // an application asked; see SnapshotBoard::TakeAsked
     kUrgent,  // a waiting caller is about to time out
     kContainersReady,
+    kPodStopping,  // for all leases
   };
   Kind kind = Kind::kWork;
   std::size_t lease = 0;  // index on the board

@@ -375,6 +375,10 @@ void Driver::Control(const ControlRequest& request, ControlPort::Done done) {
       Step(request.lease, ContainersReady{});
       done(ControlReply{});
       break;
+    case ControlRequest::Kind::kPodStopping:
+      for (std::size_t i = 0; i < lanes_.size(); ++i) Step(i, PodStopping{});
+      done(ControlReply{});
+      break;
     case ControlRequest::Kind::kLeft:
       EndDemand(request.run.by);
       done(ControlReply{});

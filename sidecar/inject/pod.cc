@@ -265,6 +265,7 @@ void AddSidecar(const PodInjection& injection, Node* pod,
   if (workload::RunsToCompletion(*pod) && request.controllers.empty()) {
     AddVariable("TENURE_AWAIT_DECISION", &ours.front());
     AddVariable("JOB_NAME", &ours.front());
+    ours.front().Ensure("lifecycle").Set("preStop", workload::StopHook());
   }
   if (old != nullptr && *old != ours.front()) {
     warnings->emplace_back(

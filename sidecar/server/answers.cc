@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "sidecar/server/decision.h"
 #include "sidecar/server/documents.h"
 #include "sidecar/status/holder_text.h"
 #include "sidecar/status/lease_status.h"
@@ -82,9 +83,10 @@ void AnswerGeneration(const Call& call, const BoardView& view,
 
 std::string WhyUndecided(const BoardView& view) {
   const AuthoritySnapshot& seen = *view.leases.front().snapshot;
-  return seen.holder_of_own_job && seen.holder != seen.identity
-             ? "another pod of this Job holds the lease"
-             : "no live holder has been seen";
+  if (seen.holder_of_own_job && seen.holder != seen.identity)
+    return "another pod of this Job holds the lease";
+  return HolderIsInTransit(view) ? "the holder is starting or stopping"
+                                 : "no live holder has been seen";
 }
 
 // A Job skips its run after a 409, so an undecided standby says "uncertain".
@@ -225,6 +227,8 @@ void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
       reply->type = http::ContentType::kEventStream;
       reply->framing = http::Framing::kUntilClosed;
       return;
+    case Route::kStopping:
+      return SetYes(call, "stopping", reply);
     case Route::kStartup:
       return AnswerStartup(call, view, reply);
     case Route::kDecided:

@@ -50,6 +50,9 @@ class ApiExchange : public http::Exchange {
     if (call_ && call_->route == Route::kWatch && request.method == "GET") {
       StartWatch();
     }
+    if (call_ && call_->route == Route::kStopping) {
+      context_->calls->Tell({ControlRequest::Kind::kPodStopping});
+    }
     channel_->SendReply();
   }
 

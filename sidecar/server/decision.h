@@ -1,8 +1,9 @@
 // Whether a Job that asks only once can act on the answer. A standby's "no" is
 // not enough: the Lease may be new, or its holder dead. The holder may also be
-// an evicted pod of the same Job, or a pod whose containers never start.
+// a pod of the same Job, one that is being deleted, or one whose containers
+// have not asked yet and may never start.
 //
-// Thread safety: pure functions.
+// Thread safety: pure functions; a DecisionWait on one thread at a time.
 #ifndef TENURE_SERVER_DECISION_H_
 #define TENURE_SERVER_DECISION_H_
 
@@ -11,12 +12,24 @@
 namespace tenure::server {
 
 // True if this pod holds what it needs, or is kept from it by a pause or by a
-// holder that it has seen alive. REQUIRES: `view` has all leases, in order.
+// holder that it has seen at work. REQUIRES: `view` has all leases, in order.
 bool IsDecided(const BoardView& view);
 
-// How long the pod's start waits for that: `timeout`, but less while a Lease
-// cannot be read or acquired, because the wait hides the sidecar's log.
-Duration DecisionWait(const BoardView& view, Duration timeout);
+// Whether a live holder has not begun its work, or will not finish it.
+bool HolderIsInTransit(const BoardView& view);
+
+// Holds back the start of a pod until it is decided, or has waited too long:
+// the wait hides the sidecar's log, and delays the pod's deletion.
+class DecisionWait {
+ public:
+  explicit DecisionWait(Duration timeout) : timeout_(timeout) {}
+
+  // `waited`: since the sidecar's start. REQUIRES: as for IsDecided.
+  bool IsOver(const BoardView& view, Duration waited);
+
+ private:
+  Duration timeout_;
+};
 
 }  // namespace tenure::server
 

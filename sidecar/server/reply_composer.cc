@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "sidecar/coordinator/group_port.h"
-#include "sidecar/server/decision.h"
 
 namespace tenure::server {
 
@@ -102,9 +101,9 @@ bool ReplyComposer::AwaitsDecision(const Call& call) {
   const bool query = call.route == Route::kGeneration && call.application;
   if (!query && call.route != Route::kDecided) return false;
   FillView(std::nullopt);
-  if (IsDecided(view_)) return false;
-  return query || LongestElapsed(started_, view_.now.instant) <
-                      DecisionWait(view_, options_.decision_timeout);
+  if (query) return !IsDecided(view_);
+  return !decision_wait_.IsOver(view_,
+                                LongestElapsed(started_, view_.now.instant));
 }
 
 void ReplyComposer::Compose(const Call& call, const ControlReply* said,

@@ -16,6 +16,7 @@
 
 #include "sidecar/coordinator/snapshot_board.h"
 #include "sidecar/server/answers.h"
+#include "sidecar/server/decision.h"
 #include "sidecar/server/options.h"
 #include "sidecar/server/routes.h"
 
@@ -84,6 +85,7 @@ class ReplyComposer {
   const Metrics metrics_;
   std::function<std::string()> displaced_;
   Instant started_;
+  DecisionWait decision_wait_{options_.decision_timeout};
   bool need_is_news_ = false;
   std::vector<std::shared_ptr<const AuthoritySnapshot>> snapshots_;
   std::vector<LeaseView> leases_seen_;

@@ -63,6 +63,7 @@ constexpr auto kRoutes = std::to_array<RouteEntry>({
     {"/v1/floor", Route::kFloor, Where::kControl, kPost, Answerer::kLoop,
      {&P::kLease, &P::kFloor},
      LoopRequestKind::kFloor},
+    {"/v1/stopping", Route::kStopping, Where::kSockets, kPost, Answerer::kSnapshot},
     {"/startupz", Route::kStartup, Where::kProbe, kGet, Answerer::kSnapshot},
     {"/decidedz", Route::kDecided, Where::kProbe, kGet, Answerer::kSnapshot},
     {"/livez", Route::kLive, Where::kProbe, kGet, Answerer::kSnapshot},

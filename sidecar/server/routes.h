@@ -48,6 +48,7 @@ enum class Route {
   kRelease,
   kRun,
   kFloor,
+  kStopping,
   kStartup,
   kDecided,
   kLive,

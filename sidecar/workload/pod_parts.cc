@@ -98,6 +98,8 @@ Node Variable(const std::string& name, const std::string& value) {
 
 const Node& RunningProbe() { return *Parts().Find("runningProbe"); }
 
+const Node& StopHook() { return *Parts().Find("stopHook"); }
+
 const Node& InjectedAnnotations() { return *Parts().Find("annotations"); }
 
 Node PermissionRule(std::string_view purpose,

@@ -36,6 +36,9 @@ Node Variable(const std::string& name, const std::string& value);
 // A startup probe that passes in any guarded container that is still running.
 const Node& RunningProbe();
 
+// The preStop hook of the sidecar of a Job that asks.
+const Node& StopHook();
+
 // Maps the name of a pod annotation to the items that its list needs.
 const Node& InjectedAnnotations();
 

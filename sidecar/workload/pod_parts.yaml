@@ -77,6 +77,9 @@ variables:
 # that has already exited as ready, and the rollout goes on.
 runningProbe:
   {exec: {command: [/tenure/tenure, version]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
+# For the sidecar with TENURE_AWAIT_DECISION, which gets SIGTERM only after the other containers have
+# ended. The kubelet runs this hook at once, so that no other Job skips its work for a deleted pod.
+stopHook: {exec: {command: [/tenure, probe, pre-stop]}}
 # Pod annotations with a list, to which these items are added. Without this one, the cluster
 # autoscaler may keep a node because of the volumes above.
 annotations:

@@ -1,4 +1,4 @@
-"""Each injector adds the sidecar's start hook, and sets the variables that decide how a pod
+"""Each injector adds the sidecar's hooks, and sets the variables that decide how a pod
 starts only where they apply."""
 
 import json
@@ -9,7 +9,7 @@ from test_equivalence import inject
 from test_pod_shape import library  # noqa: F401
 from tests.harness.manifests import MARKER, container, workload
 from tests.harness.process import run
-from tests.harness.start_hook import hook_arguments
+from tests.harness.start_hook import hook_arguments, stop_hook_arguments
 
 AWAITS = ("tenure", "TENURE_AWAIT_DECISION")
 EXITS = ("app", "TENURE_REQUIRE_EXECUTABLE")
@@ -37,7 +37,10 @@ CASES = {
 def check(spec, case):
     (sidecar,) = (one for one in spec["initContainers"] if one["name"] == "tenure")
     hook = ["/tenure", *hook_arguments(sidecar["livenessProbe"]["httpGet"]["port"])]
-    assert sidecar["lifecycle"] == {"postStart": {"exec": {"command": hook}}}, case
+    hooks = {"postStart": {"exec": {"command": hook}}}
+    if AWAITS in CASES[case][1]:
+        hooks["preStop"] = {"exec": {"command": ["/tenure", *stop_hook_arguments()]}}
+    assert sidecar["lifecycle"] == hooks, case
     assert "startupProbe" not in sidecar, case
     variables = [
         (one["name"], variable["name"])

@@ -10,11 +10,9 @@ JOB = "report"
 
 
 def write_job_mark(rig: Rig, program: pathlib.Path, stuck: bool) -> Any:
-    """The Lease of a pod that has asked, or that has not asked for a minute."""
+    """The Lease of a pod that has not asked yet, or not for a minute."""
     pod = rig.sidecar("--await-decision", program=program, JOB_NAME=JOB)
     pod.wait_for("held")
-    if not stuck:
-        assert pod.get("/v1/generation").status == 200
     mark = f"{' stuck' * stuck} job={JOB}"
     eventually(lambda: rig.annotations().get("tenure.dev/activity", "").endswith(mark), 120)
     return rig.dev.lease(LEASE)

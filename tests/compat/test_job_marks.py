@@ -1,5 +1,7 @@
 """A Job that asks reads the marks that each release stored."""
 
+import json
+
 import pytest
 from job_marks import JOB
 from tests.harness import releases
@@ -24,9 +26,17 @@ def ask_until(rig, job, accept):
 
 
 def test_only_a_pod_of_another_job_may_skip_its_work(rig, release):
-    rig.restore(releases.record(release)["stored"]["job_mark"])
+    """The record precedes the renewal that reports the holder's 200."""
+    lease = releases.record(release)["stored"]["job_mark"]
+    lease = json.loads(json.dumps(lease).replace(" idle 0 ", " watch 1 "))
+    rig.restore(lease)
     assert ask_until(rig, JOB, lambda reply: "another pod of this Job" in reply.text) == {503}
     assert ask_until(rig, "other", lambda reply: reply.status == 409) <= {409, 503}
+
+
+def test_no_pod_skips_its_work_for_a_holder_that_has_not_asked(rig, release):
+    rig.restore(releases.record(release)["stored"]["job_mark"])
+    assert ask_until(rig, "other", lambda reply: "holder is starting" in reply.text) == {503}
 
 
 def test_a_job_requests_the_lease_from_a_stuck_holder(rig, release):

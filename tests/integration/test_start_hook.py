@@ -7,7 +7,7 @@ from tests.harness import http_socket
 from tests.harness.free_port import free_port
 from tests.harness.lease_times import steady
 from tests.harness.process import run
-from tests.harness.start_hook import hook_arguments
+from tests.harness.start_hook import hook_arguments, stop_hook_arguments
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.lease_times(
@@ -23,7 +23,7 @@ def job(sidecar):
         port = free_port()
         environment = {"TENURE_AWAIT_DECISION": "true", **variables}
         pod = sidecar(name, *flags, probe_port=port, environment=environment)
-        hook = run(*hook_arguments(port), seconds=60)
+        hook = run(*hook_arguments(port), seconds=120)
         assert (hook.returncode, hook.stdout, hook.stderr) == (0, "", "")
         return pod, pod.get("/v1/generation")
 
@@ -66,6 +66,33 @@ def test_a_replacement_waits_for_the_evicted_pod_of_its_job(job, variables):
         assert job("report-x9z7w", *flags, **variables)[1].status == 200
 
 
+@steady
+@pytest.mark.parametrize("renewals", [pytest.param(6, marks=pytest.mark.quick), 30])
+def test_a_job_waits_for_the_deleted_pod_of_another_job(job, renewals):
+    """Thirty renewals take longer than two lease durations."""
+    flags = "--absent-lease=take", "--reader-grace=250ms"
+    deleted, first = job("a", *flags, JOB_NAME="report-1")
+    hook = run(*stop_hook_arguments(), environment={"TENURE_SOCKET": deleted.status_socket})
+    assert (hook.returncode, hook.stdout, hook.stderr) == (0, "", "")
+    assert deleted.generation() == int(first.text)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(stop_after_renewals, deleted, deleted.status()["renewals"] + renewals)
+        assert job("b", *flags, JOB_NAME="report-2")[1].status == 200
+
+
+@steady
+@pytest.mark.quick
+def test_a_job_skips_only_once_the_holder_has_had_its_200(job, sidecar):
+    starting = sidecar("a", "--absent-lease=take", "--await-decision", "--reader-grace=250ms")
+    starting.wait_for("held")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        second = pool.submit(job, "b")
+        eventually(lambda: starting.status()["renewals"] > 8)
+        assert not second.done()
+        assert starting.get("/v1/generation").status == 200
+        assert second.result()[1].status == 409
+
+
 def stop_after_renewals(pod, renewals):
     eventually(lambda: pod.status()["renewals"] > renewals)
     pod.terminate()
@@ -96,9 +123,9 @@ def test_no_waiting_pod_takes_the_lease_from_a_job_that_got_200(job, sidecar, de
 
 
 @pytest.mark.thorough
-def test_a_job_does_not_skip_for_a_pod_whose_containers_never_start(job, sidecar, dev):
-    sidecar("stuck", "--absent-lease=take", "--await-decision").wait_for("held")
-    eventually(lambda: " stuck" in str(dev.lease("job")["metadata"]["annotations"]), 90)
+@pytest.mark.parametrize("flags", [["--await-decision"], []], ids=["job", "other pod"])
+def test_a_job_does_not_skip_for_a_pod_whose_containers_never_start(job, sidecar, flags):
+    sidecar("stuck", "--absent-lease=take", *flags).wait_for("held")
     assert job("next")[1].status == 200
 
 

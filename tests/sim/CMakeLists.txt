@@ -48,6 +48,7 @@ tenure_test(sim_test
   SOURCES sim_test.cc conditions_test.cc demand_test.cc foreign_elector_test.cc liveness_test.cc
           request_rate_test.cc scheduled_work_test.cc shutdown_test.cc silent_watch_test.cc slow_admission_test.cc
           tuning_test.cc versions_test.cc runs_test.cc turns_test.cc outage_test.cc polling_test.cc
+          asking_jobs_test.cc "${PROJECT_SOURCE_DIR}/sidecar/server/decision.cc"
   DEPS tenure_sim tenure_sim_core LABELS sim)
 set_tests_properties(sim_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(sim_test tenure_sim tenure_sim_core tenure_sim_model)

@@ -128,6 +128,10 @@ void SimNode::Begin(std::string identity, Prng entropy) {
     if (plan_->traits.ends_after_application) {
       lease.options.reader_grace = milliseconds(250);
     }
+    if (plan_->traits.jobs_ask) {
+      lease.options.await_decision = true;
+      lease.options.job = identity_;
+    }
     lease.store = process.stores.back().get();
     lease.watch = process.watches.back().get();
     leases.push_back(std::move(lease));

@@ -62,6 +62,8 @@ struct WorldTraits {
   // The sidecar is a native one, with a short --reader-grace: at SIGTERM the
   // application is dead, or dies with it.
   bool ends_after_application = false;
+  // --await-decision: each process is the pod of another Job.
+  bool jobs_ask = false;
   // The holder is killed when all faults have stopped, to see how it is
   // followed.
   bool holder_is_killed = false;

@@ -278,7 +278,8 @@ spec:
           {{- end }}
           {{- if index . 4 }}
           (variables.ends && variables.controllers.size() == 0 ?
-            [JSONPatch{op: "add", path: path + "/env/-", value: {{ include "tenure.cel" (include "tenure.part" (list "variables" "JOB_NAME") | fromJson) }}}] : []) +
+            [JSONPatch{op: "add", path: path + "/env/-", value: {{ include "tenure.cel" (include "tenure.part" (list "variables" "JOB_NAME") | fromJson) }}},
+             JSONPatch{op: "add", path: path + "/lifecycle/preStop", value: {{ include "tenure.cel" (include "tenure.data.parts" . | fromYaml).stopHook }}}] : []) +
           (variables.asksTrial || variables.tried.size() > 0 ? {{ include "tenure.cel" (include "tenure.revision" . | fromJsonArray) }} : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           {{- end }}
           {{- range $side := list "requests" "limits" }}

@@ -27,7 +27,7 @@ constexpr Duration kReopenWithin = std::chrono::milliseconds(500);
 constexpr Duration kSeldomRequestWait = std::chrono::seconds(90);
 // The threshold for "seldom" that such holders use by default.
 constexpr Duration kSeldomPolls = std::chrono::seconds(5);
-// Until then, a Job's pod that has not asked is taken to be starting.
+// Until then, a holder whose application has not asked is taken to be starting.
 constexpr Duration kStuckAfter = std::chrono::minutes(1);
 constexpr int kJobsUnderRequest = 2;
 constexpr Duration kCourtesy = std::chrono::seconds(1);
@@ -100,6 +100,7 @@ void Demand::ForgetPolls() {
 
 void Demand::OnPoll(const Instant& now) {
   regular_use_.OnUse(now, /*ongoing=*/watched_);
+  unused_since_.reset();
   ++activity_;
   if (Left(kPollSpacing, counted_, now) == Duration{0}) {
     counted_ = now;
@@ -122,12 +123,14 @@ void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
   }
   if (after.activity != before.activity) activity_seen_ = now;
   if (after.holder != identity_) job_works_ = false;
-  if (!first_record_) first_record_ = now;
+  if (after.holder == identity_ && !unused_since_) unused_since_ = now;
   // Another pod's whole term can fall between two reads.
   if (after.generation != before.generation) others_turn_ = Deadline{};
   // The polls still count after a release, so that the requester goes first.
   if (after.holder.empty()) return;
-  holder_stuck_ = HolderIsStuck(after);
+  // Only the pod of a Job marks itself.
+  holder_stuck_ = HolderIsStuck(after) ||
+                  (IsUnused(after) && HolderIdleFor(after, now) >= kStuckAfter);
   if (after.holder != identity_) {
     others_turn_ = Deadline{};
     used_ = false;
@@ -183,8 +186,10 @@ bool Demand::Declared(const Instant& now) const {
 }
 
 bool Demand::IsStuck(const Instant& now) const {
-  return await_decision_ && activity_ == 0 &&
-         Left(kStuckAfter, first_record_, now) == Duration{0};
+  const bool never_starts =
+      unused_since_ && !used_ && !Declared(now) &&
+      Left(kStuckAfter, unused_since_, now) == Duration{0};
+  return await_decision_ && (stopping_ || never_starts);
 }
 
 // A Job's containers wait for the decision, so they cannot ask yet.

@@ -46,6 +46,7 @@ class Demand {
   void OnPollInTerm(const Instant& polled);  // in addition to OnPoll
   // A Job that asks once then works until its pod ends.
   void OnToldHeld() { job_works_ = await_decision_; }
+  void OnPodStopping() { stopping_ = true; }
   // A client left its term normally. A response now would last for `validity`.
   void OnTermLeft(const Instant& now, Duration validity);
   // A job failed; or a client died, fell silent, is stopping or released.
@@ -74,8 +75,8 @@ class Demand {
 
   // Whether work went on for half of this term, without its last `delay`.
   bool WasBusy(const Instant& now, Duration delay) const;
-  // Whether this is a Job's pod whose application has not asked for long, as
-  // with an image that cannot be pulled.
+  // Whether this is a Job's pod that will not finish its work: it is stopping,
+  // or has long left the lease unused, as with an image that cannot be pulled.
   bool IsStuck(const Instant& now) const;
   // Rule 1.
   bool Declared(const Instant& now) const;
@@ -122,8 +123,9 @@ class Demand {
   std::map<std::string, Instant> execs_;  // when each was last heard of
   bool watched_ = false;
   bool job_works_ = false;
-  std::optional<Instant> first_record_;
-  bool holder_stuck_ = false;  // or the last one was
+  bool stopping_ = false;
+  std::optional<Instant> unused_since_;  // we first held it, and nobody asked
+  bool holder_stuck_ = false;            // or the last one was
   std::optional<Instant> declaration_ended_;
   std::optional<Instant> polled_;
   bool polls_seldom_ = true;  // only for holders that report no activity

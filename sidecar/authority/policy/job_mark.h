@@ -11,7 +11,8 @@
 
 namespace tenure {
 
-// `stuck`: its application has not started for long. `job` may be empty.
+// `stuck`: its application has not started for long, or its pod is stopping.
+// `job` may be empty.
 inline std::string JobMark(const std::string& job, bool stuck) {
   return std::string(stuck ? " stuck" : "") +
          (job.empty() ? "" : " job=" + job);

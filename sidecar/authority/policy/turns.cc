@@ -114,6 +114,7 @@ void Turns::OnWorkEnded(Work kind, int code) {
 }
 
 void Turns::OnShutdown() {
+  demand_.OnPodStopping();
   draining_ = true;
   ends_now_ = false;
 }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <string>
 
 #include "sidecar/authority/policy/job_mark.h"
 #include "tests/unit/authority/demand_rule.h"
@@ -55,7 +56,13 @@ TEST_F(DemandRule, AJobThatStartsOvertakesOneThatIsStuck) {
   demand_ = Demand(options);
   Renew();
   EXPECT_EQ(Requested(), options.identity);
-  Pass(seconds(60));
+  Pass(hours(1));
+  EXPECT_EQ(Requested(), options.identity) << "it has only waited";
+  for (const std::string& holder : {options.identity, std::string("other")}) {
+    record_.holder = holder;
+    Renew();
+    Pass(seconds(30));
+  }
   EXPECT_TRUE(demand_.IsStuck(Now()));
   EXPECT_EQ(Requested(), "");
   Poll(1);

@@ -110,7 +110,26 @@ TEST(JobDecision, APodOfTheSameJobOrOneThatNeverStartedIsNoRival) {
   AuthoritySnapshot stuck = BehindLiveHolder();
   stuck.holder_stuck = true;
   EXPECT_FALSE(DecidedWith({evicted}));
+  AuthoritySnapshot starting = BehindLiveHolder();
+  starting.holder_unused = true;
   EXPECT_FALSE(DecidedWith({stuck}));
+  EXPECT_FALSE(DecidedWith({starting}));
+}
+
+TEST(JobDecision, TheWaitForAHolderThatStartsOrStopsEndsAfterFiveMinutes) {
+  Scene scene;
+  scene.options().decision_timeout = seconds(6);
+  scene.Start();
+  AuthoritySnapshot stopping = BehindLiveHolder();
+  stopping.holder_stuck = true;
+  scene.Publish(stopping);
+  EXPECT_THAT(scene.Probe().Get("/decidedz"),
+              testing::HasSubstr("the holder is starting or stopping"));
+  scene.Publish(Standby("", 0));
+  scene.SetNow(seconds(299));
+  EXPECT_EQ(StatusOf(scene.Probe().Get("/decidedz")), 503);
+  scene.SetNow(seconds(300));
+  EXPECT_EQ(StatusOf(scene.Probe().Get("/decidedz")), 200);
 }
 
 TEST(JobDecision, OtherPodsNeitherWaitNorGetAnotherAnswer) {

@@ -123,6 +123,7 @@ A pod's spec with the sidecar in it:
 {{- $_ := set (first $ours) "env" (append (first $ours).env (include "tenure.part" (list "variables" "TENURE_AWAIT_DECISION") | fromJson)) -}}
 {{- end -}}
 {{- if and $job (not $control) (not .direct) -}}
+{{- $_ := set (first $ours).lifecycle "preStop" (include "tenure.data.parts" . | fromYaml).stopHook -}}
 {{- $_ := set (first $ours) "env" (append (first $ours).env (include "tenure.part" (list "variables" "JOB_NAME") | fromJson)) -}}
 {{- end -}}
 {{- $at := include "tenure.position" $init | int -}}
