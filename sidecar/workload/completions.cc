@@ -77,15 +77,27 @@ std::optional<Hazard> FindSharedRunId(const Node& object,
 }
 
 std::optional<Hazard> FindParallelAskingJob(const Subject& subject) {
-  if (!subject.IsAskingJob() || !subject.IsJobWithSeveralPods() ||
-      NeedsOf(*subject.Sidecar()).uses_group) {
+  if (!subject.IsAskingJob() || NeedsOf(*subject.Sidecar()).uses_group) {
     return std::nullopt;
   }
+  // Nothing orders the old pod's preStop hook before the new pod's query.
+  if (subject.object.TextAt("spec.concurrencyPolicy") == "Replace") {
+    return MakeHazard(
+        "parallel-job", "spec.concurrencyPolicy",
+        {"a new one can skip its work for the pod that it replaces",
+         "set concurrencyPolicy: Forbid, and end a hung Job with "
+         "activeDeadlineSeconds; or name the container in tenure.dev/exec"});
+  }
+  if (!subject.IsJobWithSeveralPods()) return std::nullopt;
   const std::string_view path = subject.template_path;
   const bool completions = CountAt(subject.Spec(), "completions", 1) > 1;
-  return MakeHazard("parallel-job",
-                    std::string(path.substr(0, path.rfind('.') + 1)) +
-                        (completions ? "completions" : "parallelism"));
+  return MakeHazard(
+      "parallel-job",
+      std::string(path.substr(0, path.rfind('.') + 1)) +
+          (completions ? "completions" : "parallelism"),
+      {"each gets it in turn and repeats the work",
+       "set parallelism and completions to 1; if each pod has work of its "
+       "own, name the container in tenure.dev/exec"});
 }
 
 }  // namespace tenure::workload

@@ -22,8 +22,8 @@ std::optional<Hazard> FindSharedRunId(const yaml::Node& object,
                                       std::string_view template_path,
                                       std::span<const Process> processes);
 
-// Each pod of an asking Job would repeat the work. The field is a path within
-// the object.
+// Each pod of an asking Job would repeat the work, or would skip it for the pod
+// that it replaces. The field is a path within the object.
 std::optional<Hazard> FindParallelAskingJob(const Subject& subject);
 
 }  // namespace tenure::workload

@@ -69,10 +69,7 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "set completionMode: Indexed, and if you give a --run-id, put "
      "$(JOB_COMPLETION_INDEX) into it"},
     {"parallel-job", kRefusal,
-     "the pods of this Job only ask for the lease, so each gets it in turn and "
-     "repeats the work",
-     "set parallelism and completions to 1; if each pod has work of its own, "
-     "name the container in tenure.dev/exec"},
+     "the pods of this Job only ask for the lease, so {0}", "{1}"},
     {"constant-run-id", kRefusal,
      "the run id of {0} never changes, so --once runs the first Job and skips "
      "all later ones",

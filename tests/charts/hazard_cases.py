@@ -50,6 +50,12 @@ def asking(**spec):
     return made
 
 
+def replacing():
+    made = workload("CronJob", pod_template({"lease": "x"}))
+    made["spec"]["concurrencyPolicy"] = "Replace"
+    return made
+
+
 def disabled(**source):
     return guarded("Deployment", env=[{"name": "TENURE_DISABLED", **source}])
 
@@ -117,6 +123,7 @@ HAZARDS = {
     "shards of two programs": Case(
         "shared-shards", [sharded("z"), sharded("y", image="mailer")], **REFUSED
     ),
+    "replaced asking pods": Case("parallel-job", [replacing()], **REFUSED),
     "asking pods": Case("parallel-job", [asking(parallelism=2)], **REFUSED),
     "disabled": Case("disabled", [disabled(value="1")], refused=True),
     "perhaps disabled": Case("disabled", [disabled(valueFrom=FROM_MAP[0]["valueFrom"])]),

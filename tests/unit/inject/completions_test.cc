@@ -90,5 +90,21 @@ TEST(Completions, AnAskingJobHasOnePod) {
             "accepted");
 }
 
+TEST(Completions, AnAskingCronJobDoesNotReplaceItsJobs) {
+  const auto refusal = [](const std::string& policy, const std::string& more) {
+    std::string manifest = CronJob(
+        "{template: {metadata: {annotations: {" + std::string(kLease) + more +
+        "}}, spec: {containers: [{name: app, command: [/app]}]}}}");
+    manifest.insert(manifest.find("jobTemplate"),
+                    "concurrencyPolicy: " + policy + ", ");
+    return Refusal(manifest);
+  };
+  EXPECT_THAT(refusal("Replace", ""), HasSubstr("spec.concurrencyPolicy: "));
+  EXPECT_THAT(refusal("Replace", ""), HasSubstr("[parallel-job]"));
+  EXPECT_EQ(refusal("Replace", ", tenure.dev/exec: app"), "accepted");
+  EXPECT_EQ(refusal("Forbid", ""), "accepted");
+  EXPECT_EQ(refusal("Allow", ""), "accepted");
+}
+
 }  // namespace
 }  // namespace tenure::inject
