@@ -95,6 +95,10 @@ def service_to(target, **more):
     return service({"app": "x"}, ports=[{"port": 80, "targetPort": target}], **more)
 
 
+def nightly(name, program):
+    return workload("CronJob", pod_template({"lease": "x"}, container(command=[program])), name)
+
+
 def term(operator, *values):
     return {"matchExpressions": [{"key": "app", "operator": operator, "values": list(values)}]}
 
@@ -178,7 +182,9 @@ HAZARDS = {
         admission=False,
     ),
     "migration": Case(
-        "waiting-init-container", [guarded("Deployment", {"exec": "migrate,app"}, pod=MIGRATE)]
+        "waiting-init-container",
+        [guarded("Deployment", {"exec": "migrate,app"}, pod=MIGRATE)],
+        **STALLED,
     ),
     "hook": Case("shared-lease", [guarded("Deployment"), hook("pre-upgrade")], **REFUSED),
     "hook of Argo CD": Case(
@@ -197,10 +203,8 @@ HAZARDS = {
     ),
     "label": Case("unset-label", [guarded("Deployment"), service(HOLDER)], **REFUSED),
     "ready standbys": Case("ready-standbys", [serving(), service_to("http")], **REFUSED),
-    "ports of the leader and of the sidecar": Case(
-        "ready-standbys",
-        [serving(LABEL), service({"app": "x"}, ports=TWO_PORTS)],
-        **REFUSED,
+    "asking CronJobs": Case(
+        "competing-commands", [nightly("x", "/backup"), nightly("y", "/purge")], **REFUSED
     ),
     "shared Service": Case(
         "ready-standbys",
@@ -266,6 +270,10 @@ SOUND = {
     "selector of an alias": [probed(READY), service(HOLDER, type="ExternalName", externalName="a")],
     "labelled": [probed({**READY, "flags": "--label-pod"}), service(HOLDER)],
     "label that inject selects": [serving(LABEL, readinessProbe=TCP), service_to(8080)],
+    "ports of the leader and of the sidecar": [
+        serving(LABEL),
+        service({"app": "x"}, ports=TWO_PORTS),
+    ],
     "ports without a Service": [serving()],
     "Service of one replica": [serving(replicas=1), service_to("http")],
     "Service with a slot for each pod": [serving({"flags": "--slots=2"}), service_to("http")],

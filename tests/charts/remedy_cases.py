@@ -10,9 +10,7 @@ from typing import Any
 
 from hazard_cases import (
     HAZARDS,
-    LABEL,
     PORTS,
-    PROXY,
     READY,
     TCP,
     TWO_PORTS,
@@ -115,6 +113,7 @@ RAISE_TIMEOUT: Step = (
 )
 
 WEB = service({"app": "x"})
+METRICS_AND_SIDECAR = [{"name": "metrics", "port": 8080}, {"name": "tenure", "port": 7422}]
 THREE = {"replicas": 3}
 HOOKED = [guarded("Deployment", lifecycle={"postStart": {"exec": {"command": ["/migrate"]}}})]
 CLASHING = [guarded("Deployment", ports=[{"containerPort": 7422}])]
@@ -173,14 +172,14 @@ REMEDIES = [
     Remedy("unwrapped-probe", [guarded("CronJob", {"probes": "keep"}, livenessProbe=TCP)],
            ANNOTATE),
     Remedy("ready-standbys", "ready standbys", ADD_FLAG),
-    Remedy("ready-standbys", [probed(READY), service({"app": "x"}, ports=TWO_PORTS)],
+    Remedy("ready-standbys", [probed(READY), service({"app": "x"}, ports=TWO_PORTS)], ADD_FLAG),
+    Remedy("ready-standbys", [probed(READY), service({"app": "x"}, ports=METRICS_AND_SIDECAR)],
            ("move the other ports to a second Service", Manifest.split_service), ADD_FLAG),
     Remedy("ready-standbys",
            [guarded("Deployment", {"group": "g", "exec-flags": "--lock=a"}, spec=THREE,
                     ports=PORTS), WEB],
            (r"guard the command with (\S+) instead", Manifest.use_lease), ADD_FLAG),
-    Remedy("ready-standbys", [guarded("Deployment", LABEL, spec=THREE, pod=PROXY), WEB],
-           (r"declare port (\d+)", lambda m, it: m.app.update(ports=[{"containerPort": int(it)}]))),
+    Remedy("ready-standbys", "port of an unknown container", ADD_FLAG),
     Remedy("blocked-drain", [probed(UNREADY), budget(maxUnavailable=1), WEB],
            ANNOTATE, ADD_FLAG, SELECT),
     Remedy("oversized-step", "step",
@@ -211,7 +210,7 @@ REMEDIES = [
     Remedy("default-account", [guarded("Deployment", {"flags": "--label-pod"})], OWN_ACCOUNT),
     Remedy("default-account", [guarded("Deployment", {"group": "g"})], OWN_ACCOUNT),
     Remedy("application-token", [guarded("Deployment", {"group": "g"})],
-           (r"set (\w+): false", lambda m, key: m.pod.update({key: False}))),
+           (r"with (\w+): false", lambda m, key: m.pod.update({key: False}))),
     Remedy("unknown-hazard", with_notes(guarded("Deployment"), {**LEASE, ACCEPT: "hostport"}),
            ("use the name", lambda m: m.annotate(ACCEPT, "host-port"))),
 ]  # fmt: skip

@@ -44,7 +44,7 @@ def inject(objects, folder):
     done = run_inject(objects, folder)
     if done.returncode == 0:
         return json.loads(done.stdout)["items"], done.stderr
-    flags = re.findall(r"pass (--accept=\S+),", done.stderr)
+    flags = re.findall(r"pass (--accept=\S+) \[", done.stderr)
     assert (done.returncode, done.stdout) == (65, "") and flags, done.stderr
     forced = run_inject(objects, folder, *flags)
     assert forced.returncode == 0, forced.stderr
@@ -159,7 +159,7 @@ def test_the_policy_reports_in_the_words_of_inject(cluster, tmp_path):
         if not one.admission:
             continue
         injected, said = inject(one.objects, tmp_path)
-        text = re.search(r"\): \S+: (.*)", said)[1]
+        text = re.sub(r"\. To accept it, pass \S+", "", re.search(r"\): \S+: (.*)", said)[1])
         (made,) = workloads(injected)
         denied = one.refused and one.denied
         assert f"tenure: {text}" in (cluster.refused(made) if denied else warnings([made]))

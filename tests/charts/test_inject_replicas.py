@@ -113,7 +113,7 @@ def test_the_helm_guide_adds_and_removes_tenure_without_a_second_copy(admin, eac
     assert selects_the_holder(admin, "exporter")
     admin.run("tenure check --wait --strict")
 
-    admin.run(f"{script.splitlines()[0]}; helm rollback exporter 1")
+    admin.run("kubectl delete deployment exporter --cascade=foreground; helm rollback exporter 1")
     assert len(pods(admin)) <= 1
     become_ready(admin, plain=1, injected=0)
     assert not selects_the_holder(admin, "exporter")
