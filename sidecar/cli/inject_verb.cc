@@ -64,9 +64,8 @@ std::vector<config::FlagSpec> InjectFlags() {
        "NAMESPACE/KIND/NAME also works. May be repeated.",
        "the only workload"},
       {"replicas", 0, "N",
-       "Run the workload as a leader with standbys: raise its count, unless "
-       "its "
-       "volumes or an autoscaler forbid that.",
+       "Raise the count of a workload with --exec, unless its volumes or an "
+       "autoscaler forbid that.",
        ""},
       {"accept", 0, "HAZARD",
        "Add this hazard to check.tenure.dev/accept, in --workload or else in "

@@ -220,15 +220,18 @@ std::vector<workload::Hazard> Accounts::FindHazards(
   if (!bindings.empty() || pod.projects_token) own_account.clear();
   std::vector<workload::Hazard> found;
   if (!holders.empty()) {
-    const std::string unless =
-        bindings.empty() ? ""
-                         : "if no program needs " + bindings.front() + ", ";
-    found.push_back(
-        workload::MakeHazard("application-token", "spec",
-                             {powers, Joined(holders),
-                              own_account + unless +
-                                  "withhold the token there, with "
-                                  "automountServiceAccountToken: false"}));
+    std::string remedy = own_account;
+    if (!bindings.empty())
+      remedy += "if no program needs " + bindings.front() + ", ";
+    remedy +=
+        "withhold the token there, with automountServiceAccountToken: false";
+    if (own_account.empty() && permissions.groups.empty()) {
+      remedy +=
+          ". If its Service only serves metrics, replace --label-pod with "
+          "tenure.dev/standby: ready, and accept ready-standbys";
+    }
+    found.push_back(workload::MakeHazard("application-token", "spec",
+                                         {powers, Joined(holders), remedy}));
     if (!own_account.empty()) own_account = flag + " or ";
   }
   if (pod.account == "default") {

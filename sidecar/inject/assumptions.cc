@@ -15,6 +15,9 @@ namespace {
 using workload::Annotation;
 using workload::kAnnotationPrefix;
 
+// As the error names it for a command that holds nothing in its group.
+constexpr char kLockFlag[] = "--lock=KEY";
+
 // The annotation that `key` is, or is meant to be; "" if there is none.
 std::string NameOf(std::string_view key) {
   if (key.starts_with(kAnnotationPrefix)) {
@@ -86,7 +89,13 @@ std::optional<Annotation> Assumptions::Repair(const Object& object,
   const Node* stray = object.node->At(parent);
   if (!field.ends_with(']')) return std::nullopt;
   if (parent == prefix + "metadata.annotations") {
-    RepairAnnotation(object, *pod, std::string(TakeUntil(&field, "]")));
+    const std::string key(TakeUntil(&field, "]"));
+    if (NameOf(key).starts_with("exec-flags") && error.contains(kLockFlag)) {
+      const Annotation lock{NameOf(key), kLockFlag};
+      Add(object, lock);
+      return lock;
+    }
+    RepairAnnotation(object, *pod, key);
   } else if (stray != nullptr) {
     for (std::size_t i = 0; i < stray->keys.size(); ++i) {
       Add(object, {NameOf(stray->keys[i].text), stray->items[i].text});

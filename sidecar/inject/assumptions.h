@@ -22,8 +22,7 @@ class Assumptions {
  public:
   void Add(const Object& object, workload::Annotation annotation);
   // Assumes the repair of the field that an error begins with, if that repair
-  // is evident. Returns what the user must supply instead, if that is a
-  // command.
+  // is evident. Returns it if it has placeholders for the user to fill in.
   std::optional<workload::Annotation> Repair(const Object& object,
                                              std::string_view error);
   // REQUIRES: the object has a pod template.

@@ -168,7 +168,8 @@ void Injector::Visit(const Object& object) {
   report(CheckNoStrayAnnotation(*object.node, object.node->At(path),
                                 "it has no effect here; move it to " + path +
                                     (path.empty() ? "" : ".") +
-                                    "metadata.annotations"));
+                                    "metadata.annotations",
+                                object.annotations));
   // Otherwise the pod may only lack the annotations that are to be moved.
   if (refusal_->assumptions().count() == assumed) report(injected);
   // In nested lists, the indentation could outgrow the text.
@@ -229,7 +230,7 @@ Result<bool> Injector::InjectWorkload(const Object& object, Node* pod) {
     if (!object.IsNamedByFlags() && !object.gets_own_account) return false;
     return refuse(
         workload::AnnotationError(
-            "lease", "it is missing; pass --lease NAME or --group NAME")
+            "lease", "it is missing; pass --lease=NAME or --group=NAME")
             .error());
   }
   const workload::PodRequest& request = **read;

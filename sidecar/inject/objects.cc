@@ -85,14 +85,14 @@ Result<void> Select(const Options& options, std::vector<Object>* objects) {
   if (options.selected.empty() && !options.annotations.empty() &&
       select("") != 1) {
     return Fail(ErrorCode::kInvalidArgument,
-                "pass --workload KIND/NAME to say which workload gets the "
+                "pass --workload=KIND/NAME to say which workload gets the "
                 "annotations; " +
                     WorkloadTitles(*objects));
   }
   if (options.selected.empty() && options.replicas > 0) {
     if (std::ranges::count_if(*objects, &Object::AsksForInjection) != 1) {
       return Fail(ErrorCode::kInvalidArgument,
-                  "pass --workload KIND/NAME to say which workload gets "
+                  "pass --workload=KIND/NAME to say which workload gets "
                   "--replicas; " +
                       WorkloadTitles(*objects));
     }

@@ -7,7 +7,6 @@
 
 #include "sidecar/base/text.h"
 #include "sidecar/workload/annotations.h"
-#include "sidecar/workload/process.h"
 #include "sidecar/workload/request.h"
 #include "sidecar/workload/subject.h"
 #include "sidecar/yaml/node.h"
@@ -27,14 +26,10 @@ std::unexpected<Error> PodAnnotationError(const std::string& name,
       "spec.template.metadata.annotations[tenure.dev/" + name + "]", problem);
 }
 
-// Whether a regular container's command runs only in the lease's holder.
-bool HasLeader(const Node& pod, const PodRequest& request) {
+bool GuardsRegularContainer(const Node& pod, const PodRequest& request) {
   return std::ranges::any_of(
-      request.processes, [&](const workload::Process& process) {
-        return process.exec && !process.IsDirect() &&
-               !process.ExecUsesGroup() &&
-               Named(Items(pod, "spec.containers"), process.container) !=
-                   nullptr;
+      Items(pod, "spec.containers"), [&](const Node& one) {
+        return request.exec.contains(std::string(one.TextAt("name")));
       });
 }
 
@@ -87,16 +82,15 @@ Result<PodRequest> ReadLeaderRequest(const Object& object) {
     return Fail(read.error().code, "spec.template." + read.error().message);
   }
   std::optional<PodRequest>& request = *read;
-  if (!request || !request->annotations.contains("lease")) {
+  if (!request) {
     return PodAnnotationError("lease",
-                              "--replicas needs it; pass --lease NAME");
+                              "--replicas needs it; pass --lease=NAME");
   }
-  if (!HasLeader(pod, *request)) {
+  if (!GuardsRegularContainer(pod, *request)) {
     return PodAnnotationError(
         "exec",
-        "--replicas needs a container that waits for the lease, or every "
-        "replica would work; pass --exec CONTAINER, without --lock, --shards "
-        "or --direct");
+        "--replicas needs a guarded container, or every replica would work; "
+        "pass --exec=CONTAINER");
   }
   if (!Has(*object.node, "spec.selector")) {
     return FieldError("spec.selector",

@@ -1,5 +1,6 @@
 #include "sidecar/inject/stray_annotations.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -10,6 +11,7 @@
 namespace tenure::inject {
 namespace {
 
+// Null stands for any value.
 using PodAnnotations = std::map<std::string_view, const Node*>;
 
 // The path from `node` to the first stray key. Among annotations, any key of
@@ -26,7 +28,8 @@ std::optional<std::string> FindStray(const Node& node, bool annotations,
       const auto copy = allowed.find(key);
       // The pod's "true" may have been replaced by a container's name.
       if (copy == allowed.end() ||
-          (*copy->second != node.items[i] && node.items[i].text != "true")) {
+          (copy->second != nullptr && *copy->second != node.items[i] &&
+           node.items[i].text != "true")) {
         return "[" + node.keys[i].text + "]";
       }
     }
@@ -53,12 +56,18 @@ std::optional<std::string> FindPodTemplate(const Node& node) {
 
 }  // namespace
 
-Result<void> CheckNoStrayAnnotation(const Node& object, const Node* pod,
-                                    const std::string& remedy) {
+Result<void> CheckNoStrayAnnotation(
+    const Node& object, const Node* pod, const std::string& remedy,
+    std::span<const workload::Annotation> from_flags) {
   const Node* own = pod != nullptr ? pod->At("metadata.annotations") : nullptr;
   PodAnnotations allowed;
   for (std::size_t i = 0; own != nullptr && i < own->keys.size(); ++i) {
-    allowed[own->keys[i].text] = &own->items[i];
+    const std::string& key = own->keys[i].text;
+    const bool overridden =
+        std::ranges::any_of(from_flags, [&](const workload::Annotation& one) {
+          return workload::kAnnotationPrefix + one.name == key;
+        });
+    allowed[key] = overridden ? nullptr : &own->items[i];
   }
   const std::optional<std::string> path =
       FindStray(object, false, own, allowed);
@@ -88,11 +97,11 @@ Result<void> CheckOtherKind(const Workload& workload, const Node& object,
   return CheckNoStrayAnnotation(
       object, nullptr,
       "this kind is no built-in workload, so it would run unguarded; " +
-          (path ? "pass --pod-template " + workload.kind + "=" + *path +
+          (path ? "pass --pod-template=" + workload.kind + "=" + *path +
                       " to inject it, or"
                 : std::string(
                       "it has no pod template that can be injected, so")) +
-          " pass --skip " + workload.Title() +
+          " pass --skip=" + workload.Title() +
           " to leave it to the admission policy");
 }
 

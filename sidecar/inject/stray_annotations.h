@@ -6,21 +6,25 @@
 #define TENURE_INJECT_STRAY_ANNOTATIONS_H_
 
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "sidecar/base/error.h"
 #include "sidecar/inject/workload.h"
+#include "sidecar/workload/annotations.h"
 #include "sidecar/yaml/node.h"
 
 namespace tenure::inject {
 
 // Refuses keys that resemble an annotation, except in the annotations of
 // `pod`. An exact copy of one of those is allowed, since charts often put the
-// same annotations on a workload and its pods. `pod` may be null. `remedy` ends
+// same annotations on a workload and its pods. If a flag has replaced it, any
+// copy is allowed. `pod` may be null. `remedy` ends
 // the message.
-Result<void> CheckNoStrayAnnotation(const Node& object, const Node* pod,
-                                    const std::string& remedy);
+Result<void> CheckNoStrayAnnotation(
+    const Node& object, const Node* pod, const std::string& remedy,
+    std::span<const workload::Annotation> from_flags = {});
 
 // Keys with their values.
 using AnnotationSet = std::set<std::pair<std::string, std::string>>;

@@ -35,13 +35,15 @@ def make_workload(draw, name):
     notes = draw.choice([{"lease": name}] * 4 + [{"lease": "shared"}, {"group": name}])
     if "lease" in notes:
         notes |= some(draw, 0.8, exec="app")
+    else:
+        notes |= some(draw, 0.3, exec="app")
     if kind != "CronJob":
         app |= some(draw, 0.6, readinessProbe={"tcpSocket": {"port": 80}})
         notes |= some(draw, 0.25, flags="--label-pod") if "lease" in notes else {}
     if draw.random() < 0.3:
         ports = some(draw, 0.7, ports=[{"containerPort": 81}])
         pod["containers"].append({"name": "proxy", "image": "proxy", **ports})
-    if "exec" in notes and draw.random() < 0.15:
+    if notes.keys() >= {"lease", "exec"} and draw.random() < 0.15:
         pod["initContainers"] = [{"name": "migrate", "image": name}]
         notes["exec"] = "migrate,app"
     pod |= some(draw, 0.6, serviceAccountName=draw.choice(["a", "b"]))
@@ -139,6 +141,8 @@ class Input:
             notes[found[2]] = found[1]
         elif found := re.search(r"with (\S+)CONTAINER: (.*)OTHER", text):
             notes[f"{found[1]}migrate"] = f"{found[2]}other"
+        elif found := re.search(r"\[(\S+)\]: .* holds: (--lock=KEY)", text):
+            notes[found[1]] = found[2]
         elif "give it a lease of its own" in text:
             notes["tenure.dev/lease"] = made["metadata"]["name"]
         else:

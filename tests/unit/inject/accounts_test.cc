@@ -205,7 +205,7 @@ TEST(OwnAccount, ItComesWithTheRoleAndNeedsAGuardedWorkload) {
   EXPECT_THAT(Refusal(Plain(), options),
               HasSubstr("there is no such workload"));
   EXPECT_THAT(Refusal(Deployment({{kNotes, "{}"}}), options),
-              HasSubstr("pass --lease NAME"));
+              HasSubstr("pass --lease=NAME"));
 }
 
 }  // namespace

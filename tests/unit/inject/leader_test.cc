@@ -323,6 +323,17 @@ TEST(Leader, StandbysOnASingleNodeClaimAreNamed) {
   EXPECT_THAT(warnings("2", "[ReadWriteMany]"), IsEmpty());
 }
 
+TEST(Annotate, AFlagOverridesAnAnnotationThatTheChartCopies) {
+  const std::string text =
+      Deployment({{"metadata.annotations", std::string("{") + kExec + "}"}});
+  Options options = TestOptions();
+  options.own_annotations["deployment/w"] = {{"lease", "own"}};
+  EXPECT_EQ(workload::AnnotationOf(
+                Field(Injection(text, options), "Deployment", "spec.template"),
+                "tenure.dev/lease"),
+            "own");
+}
+
 TEST(Annotate, FlagsJoinThoseOfTheManifest) {
   for (const auto& [name, own, more, all] : {
            std::tuple{"flags", "--ride-out=1m", "--label-pod",

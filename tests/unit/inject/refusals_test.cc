@@ -73,7 +73,7 @@ TEST(Refusals, AnUnknownKindPassesOnlyOnRequest) {
   const std::string rollout =
       "apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: r}\n"
       "spec: {template: {metadata: {annotations: {tenure.dev/lease: a}}}}\n";
-  EXPECT_THAT(Refusal(rollout), HasSubstr("--skip Rollout/r"));
+  EXPECT_THAT(Refusal(rollout), HasSubstr("--skip=Rollout/r"));
   Options options = TestOptions();
   options.skipped = {"rollout/r"};
   EXPECT_EQ(Output(rollout, options), rollout);

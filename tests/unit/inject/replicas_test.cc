@@ -112,11 +112,11 @@ TEST(Replicas, WhatCannotHaveStandbysIsRefused) {
   for (const auto& [text, cause] : {
            std::pair{Deployment({{"kind", "DaemonSet"}}), "a StatefulSet"},
            {Deployment({{kNotes, "{tenure.dev/lease: a}"}}), "pass --exec"},
-           {Deployment({{kNotes, "{tenure.dev/group: a}"}}), "pass --lease"},
+           {Deployment({{kNotes, "{tenure.dev/group: a}"}}), "pass --exec"},
            {Deployment({{kNotes, std::string("{") + kExec +
                                      ", tenure.dev/group: g, "
                                      "tenure.dev/exec-flags: --shards=2}"}}),
-            "without --lock, --shards"},
+            "accepted"},
            {Deployment({{"spec.selector", "null"}}), "spec.selector: it is"},
            {Deployment({{"spec.replicas", "one"}}), "expected a number"},
            {Deployment({{"kind", "StatefulSet"},

@@ -138,7 +138,7 @@ spec:
         containers: [{name: app, command: [a], env: [{name: ID, value: a-$(JOB_NAME)}]}]
 )";
   EXPECT_THAT(Refusal(text),
-              HasSubstr("--pod-template ScaledJob=spec.jobTargetRef.template"));
+              HasSubstr("--pod-template=ScaledJob=spec.jobTargetRef.template"));
   const Node job = Roots(Output(text, options)).at(2);
   const Node& app =
       Items(job, "spec.jobTargetRef.template.spec.containers").front();
