@@ -289,7 +289,9 @@ class Night:
             return [(began + MAX_RUNTIME, math.inf) for began in self.noted("hung.hangs")]
         if name in (*SCHEDULES, *PROGRAMS):
             grace = WITHOUT_POD if name == "crashing" else GRACE
-            return missed(self.noted(f"{name}.done"), -1, PERIOD, grace)
+            spans = missed(self.noted(f"{name}.done"), -1, PERIOD, grace)
+            # Every ledger ends, which is no fault if the night has ended first.
+            return [span for span in spans if span[0] < DAWN]
         ends = collections.defaultdict(list)
         skips = []
         for life in self.lives(name):
@@ -382,7 +384,8 @@ def test_prometheus_pages_for_exactly_the_jobs_whose_work_is_missing(
             }  # fmt: skip
 
         # The faults have happened, and no others.
-        assert {name for name in NAMESPACES if night.missing(name)} == UNDONE
+        missing = {name: spans for name in NAMESPACES if (spans := night.missing(name))}
+        assert set(missing) == UNDONE, missing
         for name in "cron-retrying", "cron-retrying-long", "one-off", "queue", *DELETED:
             assert night.done(name), name
         replaced = sum(one.deleted for one in night.lives("cron-replace"))
