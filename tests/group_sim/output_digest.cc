@@ -54,13 +54,13 @@ class Hasher {
   }
   void One(const group::Firing& x) {
     Add(x.scheduled, x.manual, x.until, x.attempts, x.failures, x.holder,
-        x.started, x.retry_at);
+        x.started, x.retry_at, x.fails_at);
   }
   void One(const group::JobSuccess& x) { Add(x.scheduled, x.ended, x.holder); }
   void One(const group::JobRecord& x) {
     Add(x.key, x.schedule, x.zone, x.since, x.stored_by, x.overdue_after,
         x.mark, x.next, x.owed, x.paused, x.requested, x.current, x.unfinished,
-        x.last_success, x.results);
+        x.last_success, x.results, x.unattended_after, x.start_error);
   }
   void One(const group::Object& x) {
     Add(x.name, x.uid, x.version, x.holder, x.mark, x.key, x.seconds, x.shards,

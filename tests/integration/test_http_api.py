@@ -156,6 +156,7 @@ def use_a_group(asking, member, other):
         firing = asking.post(member, "/v1/schedule", "?key=g&schedule=@every+1s").json()
         assert asking.post(member, "/v1/unlock", f"?grant={firing['grant']}&code=0").status == 200
     assert firing["lastSuccess"] < firing["scheduledTime"]
+    assert asking.post(member, "/v1/schedule", "?key=h&schedule=@daily&error=E").status == 409
     eventually(lambda: "proofMs" in asking.post(member, "/v1/lock", "?key=d").json())
     lock = asking.post(member, "/v1/lock", "?key=f&wait=forever").json()["grant"]
     assert asking.post(member, "/v1/hold", f"?grant={lock}&holdAtMost=1h").status == 200

@@ -74,7 +74,7 @@ def test_a_firing_that_waits_for_a_live_holder_of_its_key_keeps_the_hour(dev, me
     [((), 15), (("--start-deadline=40m",), 40), (("--overdue-after=2h",), 120)],
 )
 def test_a_declaration_stores_its_time_before_the_next_firing(dev, member, gated, flags, minutes):
-    store(dev, schedule="@yearly")
+    store(dev, schedule="@yearly", since=stamp(time.time()))
     firing = seconds(stored(dev)["next"])
     gated(member("a"), "true", flags=[*JOB, *flags])
     eventually(lambda: shown(dev)["overdueAt"] == stamp(firing + 60 * minutes))
