@@ -204,9 +204,8 @@ Result<std::vector<Object>> FindObjects(std::vector<Document>* documents,
   if (ok) ok = Distribute(options, &objects);
   if (!ok) return std::unexpected(ok.error());
   for (Object& object : objects) {
-    object.takes_accept_flag = options.selected.empty()
-                                   ? object.AsksForInjection()
-                                   : object.IsNamedByFlags();
+    object.takes_accept_flag =
+        options.selected.empty() || object.IsNamedByFlags();
   }
   return objects;
 }
