@@ -71,6 +71,7 @@ variables:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/controller-uid']"}}
 runningProbe:
   {exec: {command: [/tenure/tenure, version]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
+stopHook: {exec: {command: [/tenure, probe, pre-stop]}}
 annotations:
   cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes:
     [tenure-status, tenure-control, tenure-bin, tenure-probe]
@@ -93,12 +94,12 @@ permissions:
 {{- end -}}
 
 {{- define "tenure.data.hazards" -}}
-application-token: {"problem": "the Role lets the service account {0}, and Kubernetes gives its token to every container", "refused": true, "remedy": "set automountServiceAccountToken: false, so that only the sidecar has a token, or true if your program needs it, as for the Kubernetes API or a login to Vault. A ServiceAccount in this input may state it instead"}
+application-token: {"problem": "the Role lets the service account {0}, and its token reaches {1}", "refused": true, "remedy": "{2}"}
 blocked-drain: {"problem": "standbys are unready, so the PodDisruptionBudget {0} allows no eviction, and `kubectl drain` never finishes", "refused": false, "remedy": "add the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 burstable: {"problem": "the sidecar's requests differ from its limits, so the pod's QoS class falls from Guaranteed to Burstable", "refused": false, "remedy": "set equal ones in tenure.dev/resources"}
-competing-commands: {"problem": "{1} runs another command under the lease {0}, so only one of the two works", "refused": true, "remedy": "if both must run, give it a lease of its own, or annotate only one of them with `tenure inject --workload`"}
+competing-commands: {"problem": "{1} runs another command under the lease {0}, so only one of the two works", "refused": true, "remedy": "if both must run, give it a lease of its own"}
 constant-run-id: {"problem": "the run id of {0} never changes, so --once runs the first Job and skips all later ones", "refused": true, "remedy": "remove the id to get one for each scheduled time"}
-default-account: {"problem": "the Role lets all pods of the default service account {0}", "refused": true, "remedy": "create a service account for this workload, and set serviceAccountName while none of its pods runs"}
+default-account: {"problem": "the Role lets all pods of the default service account {0}", "refused": true, "remedy": "{1}"}
 disabled: {"problem": "with TENURE_DISABLED, the command of {0} {1} without the lease", "refused": true, "remedy": "remove the variable"}
 empty-service: {"problem": "the Service {0} has no endpoints, because {1}", "refused": false, "remedy": "find the cause with: {2}"}
 failed-job: {"problem": "{0}", "refused": false, "remedy": "find the cause with: kubectl -n {1} describe job {2}"}
@@ -109,12 +110,12 @@ host-port: {"problem": "with hostNetwork the sidecar takes a port of the node, s
 ignored-setting: {"problem": "its sidecar does not use {0} of the Tenure {1}", "refused": false, "remedy": "add {2} to tenure.dev/flags, in place of any conflicting flag"}
 ignored-tz: {"problem": "{0}", "refused": false, "remedy": "{1}"}
 image-variable: {"problem": "{0} starts only if its image sets a variable ({1})", "refused": false, "remedy": "set the variable in env"}
-missing-gate: {"problem": "if this manifest is ever applied without injection, every pod runs its command unguarded", "refused": true, "remedy": "add schedulingGates: [{0}] to the pod's spec, or to a Helm chart the document {1}"}
+missing-gate: {"problem": "if this manifest is ever deployed without injection, {0}", "refused": true, "remedy": "{1}"}
 missing-replicas: {"problem": "a StatefulSet creates no pod after an unready standby, so it never gets all its replicas", "refused": false, "remedy": "create it again with podManagementPolicy: Parallel"}
 no-recovery: {"problem": "after a holder dies, {0} times out in every later pod, because no sidecar lives long enough to prove the death", "refused": true, "remedy": "raise --timeout above {1}"}
 no-spread: {"problem": "its leader and standbys may all run on one node", "refused": false, "remedy": "add affinity with a preferred podAntiAffinity for kubernetes.io/hostname"}
 oversized-step: {"problem": "{0}", "refused": true, "remedy": "{1}"}
-parallel-job: {"problem": "the pods of this Job only ask for the lease, so each gets it in turn and repeats the work", "refused": true, "remedy": "set parallelism and completions to 1; if each pod has work of its own, name the container in tenure.dev/exec"}
+parallel-job: {"problem": "the pods of this Job only ask for the lease, so {0}", "refused": true, "remedy": "{1}"}
 port-conflict: {"problem": "{0} cannot listen on port {1}, which is the sidecar's", "refused": false, "remedy": "put tenure into the port's name if you mean the sidecar, or else add --probe-port=PORT to the sidecar's flags"}
 post-start-hook: {"problem": "the postStart hook of {0} runs without the lease, also on standbys, where the command has not started", "refused": false, "remedy": "move its work into the command or into --on-acquire"}
 read-only-run: {"problem": "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below /run, to which /var/run links in most images", "refused": false, "remedy": "make that mount writable, or mount only the files that it needs"}
@@ -141,7 +142,7 @@ unready-leader: {"problem": "it holds the lease {0}, but its command has been un
 unready-standbys: {"problem": "the readinessProbe fails on a standby, so a rollout never finishes", "refused": true, "remedy": "add the annotation tenure.dev/standby: ready; if a Service reaches the command, also add --label-pod to tenure.dev/flags and tenure.dev/role: holder to the Service's selector"}
 unset-label: {"problem": "the Service {0} selects the label tenure.dev/role, which no sidecar sets, so it has no endpoints", "refused": true, "remedy": "add --label-pod to tenure.dev/flags"}
 unwrapped-probe: {"problem": "an unwrapped livenessProbe or startupProbe restarts a command that waits for the lease, again and again", "refused": false, "remedy": "set tenure.dev/probes: wrap"}
-waiting-init-container: {"problem": "the init container waits for the lease that another pod's command holds, so a rollout never finishes", "refused": false, "remedy": "if both may run at once, give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER"}
+waiting-init-container: {"problem": "the init container waits for the lease that another pod's command holds, so a rollout never finishes", "refused": true, "remedy": "if both may run at once, give it a lease of its own with tenure.dev/exec-flags.CONTAINER: --direct --lease=OTHER"}
 {{- end -}}
 
 {{- define "tenure.data.acceptAnnotation" -}}
