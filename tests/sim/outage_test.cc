@@ -164,8 +164,8 @@ TEST_P(OutageOfAllPods, OnlyPausesTheWaitForADeadHolderIfItRecurs) {
     const auto [down, up] = kSpells[seed % 4];
     pods.world.node(pods.holder()).Crash(1h);
     pods.Run(pods.world.scene().chance.Between(0s, 10s));
-    // A lease duration of good time, although each return is noticed late.
-    for (Duration good = 0s; good < 30s; good += up) {
+    // It needs up to a lease duration, and notices each return up to 2 s late.
+    for (Duration noticed = 0s; noticed < 24s; noticed += up - 2s) {
       pods.Outage(seed % 8 < 4 ? &Link::refused : &Link::partitioned, down);
       pods.Run(up);
     }
