@@ -205,6 +205,7 @@ def ask_a_stuck_one(asking, one):
     generation = one.status()["generation"]
     posts = [path for method, path in asking.api.operations if method == "POST"]
     posts = [path for path in posts if not asking.api.is_grant("POST", path)]
+    posts.remove("/v1/stopping")  # it does not wait for the loop
     connections = [Connection(one.control_socket) for _ in posts]
     with FrozenThread(one.pid):
         for path, connection in zip(posts, connections):
@@ -243,7 +244,11 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
         assert asking.get(two, "/v1/generation").status == 409
         return "wantedBy" in asking.get(holder, "/v1/status").json()
 
+    watch = Connection(two.status_socket)
+    watch.send("GET", "/v1/watch")
     eventually(is_wanted, what="the holder knows who waits")
+    watch.socket.close()
+    assert asking.post(two, "/v1/stopping").status == 200
     asking.until(two, "holderGeneration")
     assert asking.post(two, "/v1/term", "?run=missed").status == 409
     asking.until(two, "attempts")

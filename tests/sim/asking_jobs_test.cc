@@ -36,7 +36,7 @@ class JobPod {
     node_.Control({ControlRequest::Kind::kPodStopping},
                   [](const ControlReply&) {});
     scene_.queue.In(grace, [this] { node_.Drain(); });
-    scene_.queue.In(grace + 900ms, [this] { node_.Crash(100h); });
+    node_.SetOnStart([this](int) { node_.Crash(100h); });  // no restart
   }
 
   int status = 0;  // of the query

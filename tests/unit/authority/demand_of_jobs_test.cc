@@ -18,6 +18,7 @@ TEST_F(DemandRule, AJobThatAwaitsTheDecisionTakesOnlyAFreeLease) {
   options.await_decision = true;
   demand_ = Demand(options);
   EXPECT_EQ(AcquireDelay(), seconds(0));
+  record_.activity = "7 idle 1";
   Poll(2);
   Pass(hours(1));
   EXPECT_EQ(Requested(), "");
@@ -67,6 +68,20 @@ TEST_F(DemandRule, AJobThatStartsOvertakesOneThatIsStuck) {
   EXPECT_EQ(Requested(), "");
   Poll(1);
   EXPECT_FALSE(demand_.IsStuck(Now()));
+}
+
+TEST_F(DemandRule, AJobOvertakesAnyPodThatLeavesTheLeaseUnusedForAMinute) {
+  AuthorityOptions options = Yielding();
+  options.await_decision = true;
+  demand_ = Demand(options);
+  record_.activity = "7 idle 0 job=other";
+  Renew();
+  Pass(seconds(59));
+  Renew();
+  EXPECT_EQ(Requested(), "");
+  Pass(seconds(1));
+  Renew();
+  EXPECT_EQ(Requested(), options.identity);
 }
 
 TEST(JobMark, TellsOtherPodsTheHoldersJobAndWhetherItIsStuck) {

@@ -53,6 +53,7 @@ constexpr Surface kSurfaces[] = {Surface::kStatusUnix, Surface::kStatusTcp,
 // With what the route asks for.
 std::string TargetOf(const Served& served) {
   std::string target = served.path;
+  if (served.route == Route::kStopping) return target;
   if (served.route == Route::kCheck || served.method == "POST") {
     target += served.route == Route::kFloor ? "?floor=5" : "?generation=5";
   }
