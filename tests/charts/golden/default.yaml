@@ -187,7 +187,8 @@ spec:
           (variables.ends && variables.controllers.size() == 0 ?
             [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("TENURE_AWAIT_DECISION"), "value": dyn("true")}}] : []) +
           (variables.ends && variables.controllers.size() == 0 ?
-            [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}}] : []) +
+            [JSONPatch{op: "add", path: path + "/env/-", value: {"name": dyn("JOB_NAME"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['batch.kubernetes.io/job-name']")})})}},
+             JSONPatch{op: "add", path: path + "/lifecycle/preStop", value: {"exec": dyn({"command": dyn([dyn("/tenure"), dyn("probe"), dyn("pre-stop")])})}}] : []) +
           (variables.asksTrial || variables.tried.size() > 0 ? [dyn({"name": dyn("POD_TEMPLATE_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['pod-template-hash']")})})}), dyn({"name": dyn("CONTROLLER_REVISION_HASH"), "valueFrom": dyn({"fieldRef": dyn({"fieldPath": dyn("metadata.labels['controller-revision-hash']")})})})] : []).map(e, JSONPatch{op: "add", path: path + "/env/-", value: e}) +
           variables.podLevel.filter(name, name in ["cpu","memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/requests/" + name}) +
           variables.podLevel.filter(name, name in ["memory"]).map(name, JSONPatch{op: "remove", path: path + "/resources/limits/" + name}) +

@@ -91,6 +91,12 @@ spec:
           - probe
           - post-start
           - --probe-port=7422
+      preStop:
+        exec:
+          command:
+          - /tenure
+          - probe
+          - pre-stop
     livenessProbe:
       httpGet:
         path: /livez
