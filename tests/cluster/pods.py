@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -103,7 +104,7 @@ class Shop:
             image = f"--image={IMAGE}"
             command = [self.cluster.tenure, "inject", image, "--rbac=none", "-"]
             # The marker stands in for the gate, and is refused if nothing is injected.
-            marker = json.dumps(MARKER) if '"tenure.dev/exec"' in text else ""
+            marker = json.dumps(MARKER) if re.search('"tenure.dev/(lease|group)":', text) else ""
             text = subprocess.check_output(command, input=text + marker, text=True)
         return self.kubectl("apply", "-f", "-", stdin=text)
 

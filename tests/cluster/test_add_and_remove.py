@@ -30,6 +30,8 @@ def write_manifests(reader: Reader, kind: str) -> None:
     (folder / "ledger.yaml").write_text(yaml.safe_dump_all(objects))
     daemon["spec"]["replicas"] = 1
     del pod["metadata"]["annotations"], pod["spec"]["schedulingGates"]
+    (service,) = (one for one in objects if one["kind"] == "Service")
+    del service["spec"]["selector"]["tenure.dev/role"]
     (folder / "plain.yaml").write_text(yaml.safe_dump_all(objects))
 
 

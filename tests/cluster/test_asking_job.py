@@ -9,7 +9,7 @@ import pytest
 import yaml
 from pods import Pod
 from reader import Reader
-from tests.harness.manifests import container, pod_template, workload
+from tests.harness.manifests import GATE, container, pod_template, workload
 from tests.harness.project import IMAGE
 
 pytestmark = pytest.mark.thorough
@@ -28,7 +28,7 @@ def jobs(cluster, pushed, shell):
 def ask(jobs, name, work=0, lease="nightly", flags=f"--image={IMAGE}", edit="", retries=0):
     """Starts a Job, and returns its pod and the status of its query."""
     app = container(image="curlimages/curl", command=["sh", "-c", ASK, str(work)])
-    job = workload("Job", pod_template({"lease": lease}, app), name)
+    job = workload("Job", pod_template({"lease": lease}, app, schedulingGates=GATE), name)
     job["spec"]["backoffLimit"] = retries
     (jobs.folder("README.md") / "job.json").write_text(json.dumps(job))
     jobs.run(f"tenure inject {flags} job.json | sed '{edit}' | kubectl apply -f -")
