@@ -1,5 +1,6 @@
 // The manifests of `tenure inject`.
 #include <string>
+#include <vector>
 #include <string_view>
 
 #include "sidecar/base/text.h"
@@ -13,11 +14,14 @@
 namespace tenure::fuzz {
 namespace {
 
-// Only refused hazards take several lines.
+// No text of the input can begin a line of its own.
 void ExpectLines(const std::string& message) {
-  if (!message.contains("check.tenure.dev/accept: "))
-    return ExpectOneLine(message);
-  for (const std::string& line : Split(message, '\n')) ExpectOneLine(line);
+  const std::vector<std::string> lines = Split(message, '\n');
+  for (const std::string& line : lines) {
+    ExpectOneLine(line);
+    Expect(lines.size() == 1 || line.starts_with("input:"),
+           "each of several causes names its place", message);
+  }
 }
 
 }  // namespace

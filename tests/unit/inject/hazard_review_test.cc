@@ -186,7 +186,7 @@ TEST(SharedWork, DifferentProgramsAreRefusedInAnyOrderUntilOneAccepts) {
   }
 }
 
-std::string CronJob(const std::string& name, const std::string& schedule,
+std::string Firing(const std::string& name, const std::string& schedule,
                     const std::string& container,
                     const std::string& notes = kLease,
                     const std::string& fields = "") {
@@ -202,37 +202,37 @@ TEST(SharedWork, AnAskingCronJobIsRefusedIfAnotherProgramFiresWithIt) {
   constexpr char kNightly[] = "0 2 * * *";
   constexpr char kBackup[] = "command: [/backup]";
   constexpr char kPurge[] = "command: [/purge]";
-  const std::string first = CronJob("a", kNightly, kBackup);
+  const std::string first = Firing("a", kNightly, kBackup);
   const std::string accepting =
       kLease + std::string(", check.tenure.dev/accept: competing-commands");
   for (const auto& [second, refused] : {
-           std::pair{CronJob("b", kNightly, kPurge), true},
-           {CronJob("b", "*/5 * 15 * *", kPurge), true},
-           {CronJob("b", "0 11 * * *", kPurge, kLease,
+           std::pair{Firing("b", kNightly, kPurge), true},
+           {Firing("b", "*/5 * 15 * *", kPurge), true},
+           {Firing("b", "0 11 * * *", kPurge, kLease,
                     "timeZone: Asia/Tokyo, "),
             true},
-           {CronJob("b", kNightly,
+           {Firing("b", kNightly,
                     "command: [/backup], env: [{name: A, value: b}]"),
             true},
-           {CronJob("b", kNightly,
+           {Firing("b", kNightly,
                     "command: [/backup], envFrom: [{secretRef: {name: b}}]"),
             true},
-           {CronJob("b", kNightly, kPurge, kExec), true},
-           {CronJob("b", kNightly, kBackup), false},
-           {CronJob("b", "1 2 * * *", kPurge), false},
-           {CronJob("b", kNightly, kPurge, "tenure.dev/lease: b"), false},
-           {CronJob("b", kNightly, kPurge, kLease, "timeZone: Asia/Tokyo, "),
+           {Firing("b", kNightly, kPurge, kExec), true},
+           {Firing("b", kNightly, kBackup), false},
+           {Firing("b", "1 2 * * *", kPurge), false},
+           {Firing("b", kNightly, kPurge, "tenure.dev/lease: b"), false},
+           {Firing("b", kNightly, kPurge, kLease, "timeZone: Asia/Tokyo, "),
             false},
-           {CronJob("b", kNightly, kPurge, kLease, "suspend: true, "), false},
-           {CronJob("b", kNightly, kPurge, accepting), false},
+           {Firing("b", kNightly, kPurge, kLease, "suspend: true, "), false},
+           {Firing("b", kNightly, kPurge, accepting), false},
        }) {
     const std::vector<std::string> expected(refused ? 1 : 0,
                                             "[competing-commands]");
     EXPECT_EQ(Refused(first + second, TestOptions()), expected) << second;
     EXPECT_EQ(Refused(second + first, TestOptions()), expected) << second;
   }
-  EXPECT_THAT(Refused(CronJob("a", kNightly, kBackup, kExec) +
-                          CronJob("b", kNightly, kPurge, kExec),
+  EXPECT_THAT(Refused(Firing("a", kNightly, kBackup, kExec) +
+                          Firing("b", kNightly, kPurge, kExec),
                       TestOptions()),
               IsEmpty());
 }
