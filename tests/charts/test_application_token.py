@@ -131,7 +131,7 @@ def test_a_pod_with_only_a_lease_cannot_share_a_groups_token(cluster, render, or
         ({"group": "orders", **DIRECT}, {"tenure", "app"}),
         ({"lease": "billing", "flags": "--label-pod=false"}, EVERY_CONTAINER),
     ],
-    ids=str,
+    ids=lambda value: str(sorted(value) if isinstance(value, set) else value),
 )
 def test_the_policy_withholds_the_token_of_a_wide_role(cluster, notes, spec, expected):
     template = template_with(notes, **spec)

@@ -1,7 +1,7 @@
 // The manifests of `tenure inject`.
 #include <string>
-#include <vector>
 #include <string_view>
+#include <vector>
 
 #include "sidecar/base/text.h"
 #include "sidecar/inject/inject.h"

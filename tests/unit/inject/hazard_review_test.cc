@@ -187,9 +187,9 @@ TEST(SharedWork, DifferentProgramsAreRefusedInAnyOrderUntilOneAccepts) {
 }
 
 std::string Firing(const std::string& name, const std::string& schedule,
-                    const std::string& container,
-                    const std::string& notes = kLease,
-                    const std::string& fields = "") {
+                   const std::string& container,
+                   const std::string& notes = kLease,
+                   const std::string& fields = "") {
   return "---\n{apiVersion: batch/v1, kind: CronJob, metadata: {name: " + name +
          "}, spec: {schedule: '" + schedule + "', " + fields +
          "jobTemplate: {spec: {template: {metadata: {annotations: {" + notes +
@@ -208,14 +208,13 @@ TEST(SharedWork, AnAskingCronJobIsRefusedIfAnotherProgramFiresWithIt) {
   for (const auto& [second, refused] : {
            std::pair{Firing("b", kNightly, kPurge), true},
            {Firing("b", "*/5 * 15 * *", kPurge), true},
-           {Firing("b", "0 11 * * *", kPurge, kLease,
-                    "timeZone: Asia/Tokyo, "),
+           {Firing("b", "0 11 * * *", kPurge, kLease, "timeZone: Asia/Tokyo, "),
             true},
            {Firing("b", kNightly,
-                    "command: [/backup], env: [{name: A, value: b}]"),
+                   "command: [/backup], env: [{name: A, value: b}]"),
             true},
            {Firing("b", kNightly,
-                    "command: [/backup], envFrom: [{secretRef: {name: b}}]"),
+                   "command: [/backup], envFrom: [{secretRef: {name: b}}]"),
             true},
            {Firing("b", kNightly, kPurge, kExec), true},
            {Firing("b", kNightly, kBackup), false},
