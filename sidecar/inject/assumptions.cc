@@ -91,7 +91,7 @@ std::optional<Annotation> Assumptions::Repair(const Object& object,
   if (parent == prefix + "metadata.annotations") {
     const std::string key(TakeUntil(&field, "]"));
     if (NameOf(key).starts_with("exec-flags") && error.contains(kLockFlag)) {
-      const Annotation lock{NameOf(key), kLockFlag};
+      Annotation lock{NameOf(key), kLockFlag};
       Add(object, lock);
       return lock;
     }

@@ -48,7 +48,9 @@ void SetStepsToHolder(const Route& route, Hazard* hazard) {
   }
   if (!workload.has_label_flag) {
     steps.emplace_back("add --label-pod to tenure.dev/flags");
-    hazard->annotation = {"flags", "--label-pod"};
+    if (workload.ports.follow_role_label) {
+      hazard->annotation = {"flags", "--label-pod"};
+    }
   }
   if (!workload.injected_now) {
     steps.emplace_back("add tenure.dev/role: holder to the Service's selector");

@@ -250,4 +250,4 @@ def test_a_group_pod_without_a_sidecar_is_refused(admin: Administrator) -> None:
     path.write_text(json.dumps(workload("Pod", pod_template({"group": "orders"}))))
     create = "kubectl create --dry-run=server -f"
     eventually(lambda: "does not inject" in admin.run(f"{create} {path} || true"))
-    admin.run(f"tenure inject --image=a:1 --rbac=none {path} | {create} -")
+    admin.run(f"tenure inject --image=a:1 --rbac=none --accept=missing-gate {path} | {create} -")

@@ -101,7 +101,7 @@ TEST(WideRole, ItIsRefusedWhileAnyApplicationGetsTheToken) {
   }
   for (const std::string& text : {
            Withheld(),
-           Wide() + closed + Plain() + custom,
+           Wide().append(closed).append(Plain()).append(custom),
            Withheld() + Plain({{kAccountName, "other"}}),
            Withheld() + Plain({{kAutomount, "false"}}),
            Wide(Projecting("audience: vault")),
