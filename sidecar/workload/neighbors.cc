@@ -69,7 +69,7 @@ void AddSharedLeases(std::span<const Outline* const> workloads, Found* found) {
   }
 }
 
-// Of two CronJobs that both ask, the later one is reported, unless either
+// Of two CronJobs that both ask, the later one is reported, unless the other
 // accepts it.
 void AddSkippedCronJobs(std::span<const Outline* const> workloads,
                         Found* found) {
@@ -78,23 +78,27 @@ void AddSkippedCronJobs(std::span<const Outline* const> workloads,
   std::map<std::pair<std::string, std::string>, std::vector<std::size_t>> users;
   for (std::size_t i = 0; i < workloads.size(); ++i) {
     const std::optional<CronJobWork>& work = workloads[i]->cron_job;
-    if (!work || workloads[i]->accepted.contains(kHazard)) continue;
+    if (!work) continue;
     for (const std::string& lease : work->leases) {
       users[{work->name_space, lease}].push_back(i);
     }
   }
+  std::set<std::size_t> reported;
   for (const auto& [lease, all] : users) {
     for (const std::size_t i : all) {
-      const auto rivals = all | std::views::take(kMostRivals);
-      const auto rival = std::ranges::find_if(rivals, [&](std::size_t k) {
-        const CronJobWork& other = *workloads[k]->cron_job;
-        return (k < i || !other.asks) &&
-               workloads[i]->cron_job->LosesWorkTo(other);
-      });
-      if (rival == rivals.end()) continue;
-      found->emplace_back(i,
-                          MakeHazard(kHazard, "metadata.annotations",
-                                     {lease.second, workloads[*rival]->title}));
+      for (const std::size_t k : all | std::views::take(kMostRivals)) {
+        const CronJobWork& rival = *workloads[k]->cron_job;
+        const bool swaps = workloads[k]->accepted.contains(kHazard);
+        if (reported.contains(swaps ? k : i) || (k > i && rival.asks) ||
+            !workloads[i]->cron_job->LosesWorkTo(rival)) {
+          continue;
+        }
+        reported.insert(swaps ? k : i);
+        found->emplace_back(
+            swaps ? k : i,
+            MakeHazard(kHazard, "metadata.annotations",
+                       {lease.second, workloads[swaps ? i : k]->title}));
+      }
     }
   }
 }

@@ -89,7 +89,8 @@ def test_inject_and_check_name_the_hazard_until_it_is_accepted(admin, tmp_path, 
     admin.apply(*injected)
     checks = check(admin, "--wait --strict")
     assert reported(checks, "notes") == {one.hazard}
-    assert checks["workloads"]["notes"][0]["message"].startswith("accepted: ")
+    note = next(it for it in checks["workloads"]["notes"] if it["hazard"] == one.hazard)
+    assert note["message"].startswith("accepted: ")
 
 
 @pytest.mark.parametrize("case", sampled(SOUND, "labelled"))

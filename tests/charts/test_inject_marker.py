@@ -62,7 +62,7 @@ def test_the_kustomize_outputs_delete_it_and_add_the_replicas(admin):  # noqa: F
     admin.create_files(HELM, "Install a release")
     admin.create_files(GUIDE, "Kustomize")
     (script,) = commands(GUIDE, "Kustomize")
-    flags = f"--lease shop {EXEC} --flags=--label-pod --replicas 2"
+    flags = f"--lease shop {EXEC} --flags=--label-pod --own-account=deployment/shop --replicas 2"
     admin.run(script.replace("--lease shop", flags) + "tenure check --wait --strict")
     assert_shop_is_guarded(admin)
     inject = f"tenure inject {flags} plain.yaml"

@@ -29,7 +29,7 @@ AWKWARD = r"""
 apiVersion: v1
 kind: Pod
 metadata: {name: p, annotations: {tenure.dev/lease: a}}
-spec: {containers: [{name: app}]}
+spec: {containers: [{name: app}], schedulingGates: [{name: tenure.dev/inject}]}
 extra:
   plain: [0644, 0o17, 089, 0x1F, 1_000, 1e3, 1.10, .5, 12:30:45, 2001-01-01, no, On, y, ~, =]
   quoted: ["0644", "1e3", "no", 'y', "~", "null", "", "2001-01-01", "<<", "\N\_\L\e\0\xe9"]

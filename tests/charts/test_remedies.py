@@ -97,7 +97,8 @@ def test_inject_is_silent_once_its_remedy_is_followed(tmp_path: pathlib.Path) ->
 )
 def test_check_is_silent_once_its_remedy_is_followed(team: Any, remedy: Remedy) -> None:
     deploy(team, *remedy.objects)
-    finding, *more = advice(team, FAILED if TABLE[remedy.hazard]["refused"] else 0)
+    refused = TABLE[remedy.hazard]["refused"] and "warning: " not in warning(remedy, team.folder)
+    finding, *more = advice(team, FAILED if refused else 0)
     assert finding["hazard"] == remedy.hazard
     assert [one["hazard"] for one in more] == ["unguarded-job"] * (remedy.hazard == "parallel-job")
     if {"Job", "StatefulSet"} & {one["kind"] for one in remedy.objects}:
