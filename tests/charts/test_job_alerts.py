@@ -206,9 +206,10 @@ def test_a_page_says_the_state_and_how_to_forget_a_job_without_pods(scrapes, rul
     command = "tenure runs -n shop --group=orders --lock=bill forget"
     labels = {"exported_namespace": "shop", "name": "orders/bill", "command": command}
     monitor.add("tenure_job_removal_info", lambda at: 1 if at >= 300 else None, **labels)
-    lead = "A firing has failed or is late, and none has succeeded since."
+    lead = "It cannot start, or a firing has failed or is late, and none has succeeded since."
     cause = "`tenure runs -n shop` shows the cause."
-    no_pod = f"{cause} No pod runs it. Roll back, or if you have retired the job, run `{command}`."
+    advice = "Repair its pods or roll back. If you have retired it, run"
+    no_pod = f"{cause} No pod runs it. {advice} `{command}`."
     tests = [
         {"eval_time": at, "alertname": "TenureJobNotDone", "exp_alerts": [{
             "exp_labels": {"namespace": "shop", "name": "orders/bill", "group": "orders",

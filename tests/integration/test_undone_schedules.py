@@ -26,6 +26,10 @@ def listed(dev):
     return jobs[0] if jobs else {"state": "no job"}
 
 
+def history(dev):
+    return runs(dev.kubeconfig, "--group=shop", "--lock=bill").stdout
+
+
 def await_state(dev, state):
     eventually(lambda: listed(dev)["state"] == state, what=lambda: listed(dev))
     return listed(dev)
@@ -37,6 +41,7 @@ def test_a_function_past_its_limit_fails_although_it_has_retries_left(dev, membe
     with http_socket.Connection(socket) as caller:
         assert caller.ask("POST", f"/v1/schedule?{job}").status == 200
         assert "still runs past its maximum runtime" in await_state(dev, "failing")["cause"]
+        assert "running, failing" in history(dev) and "past its maximum runtime" in history(dev)
         runs(dev.kubeconfig, "-A", "--check", code=1)
 
 
@@ -86,6 +91,7 @@ def test_a_new_job_without_its_command_fails_until_it_is_repaired(dev, member, g
     assert gated(pod, "/no/bill", flags=JOB, environment=injected).wait() == NOT_FOUND
     job = await_state(dev, "failing")
     assert "cannot run /no/bill" in job["cause"] and "forget" in job["removeCommand"]
+    assert "failing" in history(dev) and "cannot run /no/bill" in history(dev)
     runs(dev.kubeconfig, "-A", "--check", code=1)
     gated(pod, "true", flags=JOB)
     await_state(dev, "new")

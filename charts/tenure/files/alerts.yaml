@@ -279,10 +279,10 @@ groups:
         {{- with printf `tenure_job_state{source="tenure-monitor", problem="true", exported_namespace=%q, name=%q}`
         $labels.namespace $labels.name | query }}: {{ . | first | label "state" }}{{ end }}
       description: >-
-        A firing has failed or is late, and none has succeeded since.
+        It cannot start, or a firing has failed or is late, and none has succeeded since.
         `tenure runs -n {{ $labels.namespace }}` shows the cause.
         {{- with printf `tenure_job_removal_info{source="tenure-monitor", exported_namespace=%q, name=%q}`
-        $labels.namespace $labels.name | query }} No pod runs it. Roll back, or if you have retired the job, run
+        $labels.namespace $labels.name | query }} No pod runs it. Repair its pods or roll back. If you have retired it, run
         `{{ . | first | label "command" }}`.{{ end }}
   - alert: TenureJobNotDone
     # Nothing says that a run without a schedule is still owed, so it does not page.

@@ -76,6 +76,7 @@ ListedJob Describe(const group::Object& lease, const ListedGroup& listed,
     job.unattended = *at <= now;
   }
   job.overdue = job.overdue_at && *job.overdue_at <= now;
+  job.overrun = group::HasOverrun(record, now);
   job.next = NextFiring(record, now);
   if (!record.paused &&
       record.next.since_epoch + kDueMargin <= now.since_epoch) {
@@ -137,6 +138,8 @@ Row JobRow(const ListedJob& job) {
   std::vector<std::string> states;
   if (job.state != JobState::kIdle)
     states.emplace_back(JobStateName(job.state));
+  if (job.overrun || !record.start_error.empty())
+    states.emplace_back("failing");
   if (record.paused) states.emplace_back("paused");
   if (job.stalled_until) states.emplace_back("stalled");
   if (job.overdue) states.emplace_back("overdue");
@@ -186,7 +189,12 @@ void AddResultRows(const ListedJob& job, std::size_t most,
     const group::Firing& firing = *record.current;
     rows->push_back({FiringText(firing.scheduled, firing.manual),
                      std::to_string(firing.attempts), JobStateName(job.state),
-                     SafeText(PodOfNonce(firing.holder)), "", key, ""});
+                     SafeText(PodOfNonce(firing.holder)), "", key,
+                     job.overrun ? "past its maximum runtime" : ""});
+  }
+  if (!record.start_error.empty()) {
+    rows->push_back(
+        {"", "", "cannot start", "", "", key, SafeText(record.start_error)});
   }
   for (const JobResult& result : record.results | std::views::take(most)) {
     rows->push_back(ResultRow(result, key));

@@ -32,6 +32,7 @@ struct ListedJob {
   std::shared_ptr<const group::JobRecord> record;  // null: kUndecodable
   State state = State::kUndecodable;
   bool overdue = false;
+  bool overrun = false;  // its running attempt is past the maximum runtime
   std::optional<WallTime> overdue_at;  // unless the record changes
   bool unattended = false;             // it is overdue for lack of a pod
   // Misses are stored only by a member, so this shows them while no pod runs.

@@ -86,7 +86,7 @@ void JudgeSchedule(const ListedJob& listed, WallTime now, JobSummary* job) {
   std::string obstacle;
   if (listed.state == ListedJob::State::kRunning) {
     obstacle = ", and still runs";
-    if (group::HasOverrun(record, now)) {
+    if (listed.overrun) {
       obstacle += " past its maximum runtime";
       job->Raise(JobHealth::kFailing, late + obstacle);
     }

@@ -1668,10 +1668,11 @@ spec:
         severity: warning
     - alert: TenureJobNotDone
       annotations:
-        description: A firing has failed or is late, and none has succeeded since. `tenure runs -n {{
-          $labels.namespace }}` shows the cause. {{- with printf `tenure_job_removal_info{source="tenure-monitor",
-          exported_namespace=%q, name=%q}` $labels.namespace $labels.name | query }} No pod runs it. Roll
-          back, or if you have retired the job, run `{{ . | first | label "command" }}`.{{ end }}
+        description: It cannot start, or a firing has failed or is late, and none has succeeded since.
+          `tenure runs -n {{ $labels.namespace }}` shows the cause. {{- with printf `tenure_job_removal_info{source="tenure-monitor",
+          exported_namespace=%q, name=%q}` $labels.namespace $labels.name | query }} No pod runs it. Repair
+          its pods or roll back. If you have retired it, run `{{ . | first | label "command" }}`.{{ end
+          }}
         summary: 'The job {{ $labels.name }} in {{ $labels.namespace }} has not done its work {{- with
           printf `tenure_job_state{source="tenure-monitor", problem="true", exported_namespace=%q, name=%q}`
           $labels.namespace $labels.name | query }}: {{ . | first | label "state" }}{{ end }}'
