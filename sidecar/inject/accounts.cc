@@ -86,11 +86,9 @@ void CollectSpecs(const Node& node, std::vector<const Node*>* specs) {
 std::string DescribeOwnAccount(const Workload& workload) {
   return "the account " + OwnAccountName(workload) +
          ", whose token only the sidecar has. Pull secrets in this input "
-         "follow "
-         "it, but cloud identities do not. If the workload runs with the old "
-         "account, delete it first; if the `groups` of Tenure's chart list "
-         "that "
-         "account, list the new one";
+         "follow it, but cloud identities do not. If the workload runs with "
+         "the old account, delete it first; if the `groups` of Tenure's chart "
+         "list that account, list the new one";
 }
 
 Accounts::Accounts(const Options& options, std::span<const Object> input)

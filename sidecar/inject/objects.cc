@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -67,23 +68,29 @@ std::string WorkloadTitles(const std::vector<Object>& objects) {
                         : "the input has " + Joined(titles);
 }
 
+// The workloads that are not skipped. Without a selector, all of them.
+std::vector<Object*> Matching(const std::optional<std::string>& selector,
+                              std::vector<Object>* objects) {
+  std::vector<Object*> found;
+  for (Object& object : *objects) {
+    if (object.workload.template_path && !object.skipped &&
+        (!selector || object.workload.Matches(*selector))) {
+      found.push_back(&object);
+    }
+  }
+  return found;
+}
+
 // Without a selector, annotations go to the only workload, and --replicas to
 // the only annotated one.
 Result<void> Select(const Options& options, std::vector<Object>* objects) {
-  const auto select = [&](const std::string& selector) {
-    std::size_t count = 0;
-    for (Object& object : *objects) {
-      if (!object.workload.template_path || object.skipped ||
-          (!selector.empty() && !object.workload.Matches(selector))) {
-        continue;
-      }
-      object.selected = true;
-      ++count;
-    }
-    return count;
+  const auto select = [&](const std::optional<std::string>& selector) {
+    const std::vector<Object*> found = Matching(selector, objects);
+    for (Object* object : found) object->selected = true;
+    return found.size();
   };
   if (options.selected.empty() && !options.annotations.empty() &&
-      select("") != 1) {
+      select(std::nullopt) != 1) {
     return Fail(ErrorCode::kInvalidArgument,
                 "pass --workload=KIND/NAME to say which workload gets the "
                 "annotations; " +
@@ -112,16 +119,9 @@ Result<void> Select(const Options& options, std::vector<Object>* objects) {
 // Calls `change` for each workload that the flag's selector matches.
 Result<void> ForMatches(const std::string& flag, const std::string& selector,
                         std::vector<Object>* objects, const auto& change) {
-  bool found = false;
-  for (Object& object : *objects) {
-    if (!object.workload.template_path || object.skipped ||
-        !object.workload.Matches(selector)) {
-      continue;
-    }
-    found = true;
-    change(&object);
-  }
-  if (found) return {};
+  const std::vector<Object*> found = Matching(selector, objects);
+  std::ranges::for_each(found, change);
+  if (!found.empty()) return {};
   return workload::FieldError(
       flag + " " + selector,
       "there is no such workload; " + WorkloadTitles(*objects));

@@ -20,8 +20,7 @@ namespace tenure::inject {
 // Refuses keys that resemble an annotation, except in the annotations of
 // `pod`. An exact copy of one of those is allowed, since charts often put the
 // same annotations on a workload and its pods. If a flag has replaced it, any
-// copy is allowed. `pod` may be null. `remedy` ends
-// the message.
+// copy is allowed. `pod` may be null. `remedy` ends the message.
 Result<void> CheckNoStrayAnnotation(
     const Node& object, const Node* pod, const std::string& remedy,
     std::span<const workload::Annotation> from_flags = {});

@@ -88,16 +88,17 @@ void AddSkippedCronJobs(std::span<const Outline* const> workloads,
     for (const std::size_t i : all) {
       for (const std::size_t k : all | std::views::take(kMostRivals)) {
         const CronJobWork& rival = *workloads[k]->cron_job;
-        const bool swaps = workloads[k]->accepted.contains(kHazard);
-        if (reported.contains(swaps ? k : i) || (k > i && rival.asks) ||
+        const auto [blamed, other] = workloads[k]->accepted.contains(kHazard)
+                                         ? std::pair(k, i)
+                                         : std::pair(i, k);
+        if (reported.contains(blamed) || (k > i && rival.asks) ||
             !workloads[i]->cron_job->LosesWorkTo(rival)) {
           continue;
         }
-        reported.insert(swaps ? k : i);
+        reported.insert(blamed);
         found->emplace_back(
-            swaps ? k : i,
-            MakeHazard(kHazard, "metadata.annotations",
-                       {lease.second, workloads[swaps ? i : k]->title}));
+            blamed, MakeHazard(kHazard, "metadata.annotations",
+                               {lease.second, workloads[other]->title}));
       }
     }
   }

@@ -26,7 +26,7 @@ bool TakesRequests(const ServicePort* port) {
   return port != nullptr && !port->for_metrics;
 }
 
-// Whether only the pods' other containers get requests from the Service.
+// A port of another container; null if the leader gets requests too.
 const ServicePort* PortOfEveryReplica(const Route& route) {
   return SendsRequestsToLeader(route.service, route.workload.ports)
              ? nullptr
