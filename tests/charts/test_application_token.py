@@ -6,9 +6,8 @@ import json
 
 import pytest
 from cluster import SHOP, objects_in
-from tests.harness.helm import LIBRARY
+from tests.harness.helm import make_chart_with_library
 from tests.harness.manifests import container, pod_template, workload
-from tests.harness.project import VERSION
 
 TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount"
 STATES_TRUE = {"automountServiceAccountToken": True}
@@ -45,12 +44,7 @@ def with_token(cluster, template):
 @pytest.fixture
 def render(each_helm, tmp_path):
     """Returns the objects of a chart with these calls of the library, or its refusal."""
-    (tmp_path / "templates").mkdir()
-    (tmp_path / "charts").mkdir()
-    (tmp_path / "charts/tenure-lib").symlink_to(LIBRARY)
-    depends = [{"name": "tenure-lib", "version": VERSION}]
-    described = {"apiVersion": "v2", "name": "c", "version": "1.0.0", "dependencies": depends}
-    (tmp_path / "Chart.yaml").write_text(json.dumps(described))
+    make_chart_with_library(tmp_path)
 
     def run(calls, *words, fails=False, **spec):
         defined = '{{ define "p" }}' + json.dumps(template_with(**spec)["spec"]) + " {{ end }}"

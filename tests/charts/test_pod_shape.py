@@ -5,9 +5,8 @@ import re
 
 import pytest
 import yaml
-from tests.harness.helm import LIBRARY
+from tests.harness.helm import make_chart_with_library
 from tests.harness.manifests import container, pod_template, workload
-from tests.harness.project import VERSION
 
 pytestmark = pytest.mark.injection
 EXEC = ["/tenure/tenure", "exec"]
@@ -40,12 +39,7 @@ def template_of(notes, *containers, **spec):
 def library(helm, tmp_path_factory):
     """Renders a pod template through `tenure.pod`, with its annotations as arguments."""
     chart = tmp_path_factory.mktemp("library")
-    (chart / "templates").mkdir()
-    (chart / "charts").mkdir()
-    (chart / "charts/tenure-lib").symlink_to(LIBRARY)
-    depends = [{"name": "tenure-lib", "version": VERSION}]
-    described = {"apiVersion": "v2", "name": "c", "version": "1.0.0", "dependencies": depends}
-    (chart / "Chart.yaml").write_text(json.dumps(described))
+    make_chart_with_library(chart)
     (chart / "templates/x.yaml").write_text(
         '{{ define "p" }}{{ toYaml .Values.spec }}{{ end }}{{ include "tenure.pod" '
         '(set (set (deepCopy .Values.arguments) "chart" .) "pod" "p") }}'

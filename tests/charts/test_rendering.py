@@ -7,7 +7,7 @@ import re
 
 import pytest
 import yaml
-from tests.harness.helm import CHART, LIBRARY, ROOT
+from tests.harness.helm import CHART, LIBRARY, ROOT, make_chart_with_library
 from tests.harness.project import VERSION
 
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
@@ -189,12 +189,7 @@ def test_monitoring_without_its_operator_says_what_is_missing(each_helm):
 @pytest.fixture
 def include(helm, tmp_path):
     """Renders a pod through `tenure.pod`, or fails to."""
-    (tmp_path / "templates").mkdir()
-    (tmp_path / "charts").mkdir()
-    (tmp_path / "charts/tenure-lib").symlink_to(LIBRARY)
-    depends = [{"name": "tenure-lib", "version": VERSION}]
-    described = {"apiVersion": "v2", "name": "c", "version": "1.0.0", "dependencies": depends}
-    (tmp_path / "Chart.yaml").write_text(yaml.safe_dump(described))
+    make_chart_with_library(tmp_path)
 
     def render(arguments, pod, *words, **more):
         (tmp_path / "templates/x.yaml").write_text(

@@ -1,11 +1,14 @@
 """Helm 3 and 4, from PATH or conda-forge: see tools/find_tool.sh."""
 
 import functools
+import json
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
+
+from tests.harness.project import VERSION
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "charts/tenure"
@@ -25,6 +28,16 @@ def find(major):
         raise Missing(f"no Helm {major} on PATH or from conda-forge: {done.stderr[-300:]}")
     assert done.returncode == 0, done.stderr
     return pathlib.Path(done.stdout.strip())
+
+
+def make_chart_with_library(folder):
+    """A chart without templates that depends on tenure-lib."""
+    (folder / "templates").mkdir()
+    (folder / "charts").mkdir()
+    (folder / "charts/tenure-lib").symlink_to(LIBRARY)
+    depends = [{"name": "tenure-lib", "version": VERSION}]
+    described = {"apiVersion": "v2", "name": "c", "version": "1.0.0", "dependencies": depends}
+    (folder / "Chart.yaml").write_text(json.dumps(described))
 
 
 def copy_with_library(chart, folder):
