@@ -380,6 +380,24 @@ paths:
             text/plain: {schema: {type: string}}
             application/json: {schema: {$ref: '#/components/schemas/Stopping'}}
         default: {$ref: '#/components/responses/Refused'}
+  /v1/embedded:
+    get:
+      operationId: embedded
+      x-tenure-listeners: [status, control]
+      summary: Where the API server of a sidecar with --embedded listens, on 127.0.0.1.
+      responses:
+        '200':
+          description: Its port, and the sidecar's namespace.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [port, namespace]
+                properties:
+                  port: {type: integer}
+                  namespace: {type: string}
+        default: {$ref: '#/components/responses/Refused'}
   /v1/locks:
     get:
       operationId: locks

@@ -11,13 +11,52 @@
 #include "sidecar/base/exit_code.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/config/lease_name.h"
+#include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/embedded_mark.h"
+#include "sidecar/http/client.h"
 #include "sidecar/http/json.h"
 #include "sidecar/kube/group_codec.h"
 
 namespace tenure::cli {
+namespace {
+
+// Asks the local sidecar where its API server is.
+Result<daemon::OpenedAccess> FindEmbeddedServer(
+    const config::ParsedFlags& flags, const config::Environment& environment) {
+  for (const std::string flag : {"kubeconfig", "context"}) {
+    if (!flags.given.contains(flag)) continue;
+    return config::Usage("--" + flag +
+                         ": cannot be used together with --embedded");
+  }
+  const auto sidecar = config::ReadQuestion(flags, environment);
+  if (!sidecar) return std::unexpected(sidecar.error());
+  const Result<http::Answer> answer =
+      http::Ask(sidecar->address, {.target = "/v1/embedded"}, sidecar->limit);
+  if (!answer) return std::unexpected(answer.error());
+  const nlohmann::json found = http::JsonOrNull(answer->body);
+  const nlohmann::json& port = http::Member(found, "port");
+  if (!port.is_number_unsigned()) {
+    return config::Usage("--embedded: the sidecar at " +
+                         http::AddressText(sidecar->address) +
+                         " has no embedded API server; leave out this flag");
+  }
+  std::string name_space = config::FlagValue(
+      flags, "namespace", http::TextMember(found, "namespace"));
+  if (const auto ok = config::CheckNamespace(name_space); !ok) {
+    return config::Usage("--namespace: " + ok.error().message);
+  }
+  return daemon::AccessToEmbedded(port.get<std::uint16_t>(),
+                                  std::move(name_space));
+}
+
+}  // namespace
+
+config::FlagSpec EmbeddedFlag() {
+  return {"embedded", 0, "",
+          "Use the API server of the local `tenure run --embedded`.", "false"};
+}
 
 std::vector<config::FlagSpec> ClusterFlags() {
   constexpr std::array<std::string_view, 3> kNames{"namespace", "kubeconfig",
@@ -41,9 +80,15 @@ std::expected<AdminClient, int> AdminClient::Open(
   const config::LoadedSettings loaded =
       config::LoadSettings(flags, environment);
   if (!loaded.problems.empty()) return refuse(loaded.problems.front());
+  const bool embedded = config::FlagIsOn(flags, "embedded");
   Result<daemon::OpenedAccess> access =
-      daemon::OpenAccess(loaded.settings, loaded.origins, environment,
-                         daemon::Caller::kSubcommand);
+      embedded ? FindEmbeddedServer(flags, environment)
+               : daemon::OpenAccess(loaded.settings, loaded.origins,
+                                    environment, daemon::Caller::kSubcommand);
+  if (!access && embedded) {
+    return std::unexpected(
+        config::Refuse(access.error().message, CodeForError(access.error())));
+  }
   if (!access) return refuse(access.error().message);
   for (const std::string& line : access->differences) {
     config::PrintProblem(line);

@@ -36,6 +36,9 @@ namespace tenure::cli {
 // Returns --namespace, --kubeconfig and --context, as `tenure run` has them.
 std::vector<config::FlagSpec> ClusterFlags();
 
+// With it, Open reaches the embedded server instead of a cluster.
+config::FlagSpec EmbeddedFlag();
+
 class AdminClient {
  public:
   // `limit` is the timeout of each request. If the settings lead to no cluster,

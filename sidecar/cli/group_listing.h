@@ -17,7 +17,7 @@ namespace tenure::cli {
 
 // Follows the message that nothing was found.
 inline constexpr char kEmbeddedNotListed[] =
-    "a sidecar with --embedded is not listed, but one on `tenure dev` is";
+    "--embedded lists a local sidecar that has that flag";
 
 struct ListedGroup {
   std::string name_space;

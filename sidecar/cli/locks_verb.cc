@@ -27,6 +27,7 @@ std::vector<config::FlagSpec> LocksFlags() {
       {"group", 0, "NAME", "Only this group.", "all groups"},
       {"all-namespaces", 'A', "", "The groups of all namespaces.", "false"}};
   std::ranges::move(ClusterFlags(), std::back_inserter(flags));
+  flags.push_back(EmbeddedFlag());
   flags.push_back(OutputFormatFlag());
   flags.push_back(config::TimeoutFlag("How long to wait for an answer.", "5s"));
   return flags;
@@ -69,7 +70,9 @@ int RunLocks(const config::VerbCall& call) {
                          (all ? " in any namespace"
                               : " in namespace " + client->name_space() +
                                     "; -A lists all namespaces") +
-                         "; " + kEmbeddedNotListed);
+                         (config::FlagIsOn(*flags, "embedded")
+                              ? ""
+                              : "; " + std::string(kEmbeddedNotListed)));
   } else {
     std::fputs(LockTables(*groups, all, now).c_str(), stdout);
     std::fflush(stdout);

@@ -38,16 +38,8 @@ Result<OpenedAccess> OpenEmbedded(const Settings& settings) {
   const auto url = access::ParseServerUrl(
       Trimmed(server->first_line), "the address that tenure-lab printed");
   if (!url) return std::unexpected(url.error());
-  access::ApiAccess access;
-  access.tls = false;
-  access.host = kLoopback;
-  access.verify_name = kLoopback;
-  access.port = url->port;
-  access.addresses = {kLoopback};
-  access.default_namespace = "default";
-  OpenedAccess opened;
+  OpenedAccess opened = AccessToEmbedded(url->port, "");
   opened.embedded = std::move(server->in);
-  opened.source = access::FixedAccess(std::move(access));
   return opened;
 }
 
@@ -108,8 +100,8 @@ Result<OpenedAccess> OpenCluster(const Settings& settings, Caller caller,
       read.error().message += ", or run in a pod with a service account";
       if (caller == Caller::kSubcommand) {
         read.error().message +=
-            ". Without a cluster, use `tenure dev --kubeconfig-out FILE` "
-            "instead of --embedded, and pass --kubeconfig FILE";
+            ". Without a cluster, pass --embedded to `runs` or `locks`, or use "
+            "`tenure dev --kubeconfig-out FILE` and pass --kubeconfig FILE";
       }
     }
     if (!read) return std::unexpected(read.error());
@@ -161,6 +153,20 @@ void ChooseNamespace(const std::string& pod_namespace, Caller caller,
 }
 
 }  // namespace
+
+OpenedAccess AccessToEmbedded(std::uint16_t port, std::string name_space) {
+  access::ApiAccess access;
+  access.tls = false;
+  access.host = kLoopback;
+  access.verify_name = kLoopback;
+  access.port = port;
+  access.addresses = {kLoopback};
+  access.default_namespace = "default";
+  OpenedAccess opened;
+  opened.source = access::FixedAccess(std::move(access));
+  opened.name_space = std::move(name_space);
+  return opened;
+}
 
 std::string DescribeAccess(const access::ApiAccess& access) {
   return (access.tls ? "https://" : "http://") +

@@ -38,6 +38,9 @@ struct OpenedAccess {
   std::string pod_namespace;
 };
 
+// The API server of a sidecar with --embedded, on this machine.
+OpenedAccess AccessToEmbedded(std::uint16_t port, std::string name_space);
+
 // docs/reference/rbac.md gives the order of the sources. `origins`
 // tells where each setting came from; `mount` holds the service account.
 Result<OpenedAccess> OpenAccess(

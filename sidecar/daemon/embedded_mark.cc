@@ -58,7 +58,8 @@ Result<void> CheckClusterIsMeant(const config::Settings& settings,
                     OneLine(socket, 120) +
                     ", but this command would change kubectl's current "
                     "cluster. Name the cluster with --context or --kubeconfig. "
-                    "To stay local, use `tenure dev` in place of --embedded");
+                    "To stay local, pass --embedded to `tenure runs`; other "
+                    "commands need `tenure dev`");
   }
   return {};
 }

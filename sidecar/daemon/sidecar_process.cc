@@ -66,8 +66,6 @@ constexpr Duration kLastReports = std::chrono::milliseconds(1500);
 constexpr Duration kForever = std::chrono::hours(24 * 365);
 // A group needs as many descriptors as this many leases.
 constexpr std::size_t kLeasesLikeAGroup = 7;
-// For each caller of a lock: its bound connection, and one to ask on.
-constexpr std::int64_t kGroupConnections = 2 * group::kMaxCallers;
 
 telemetry::TelemetryOptions LogsAndMetrics(const SidecarSetup& setup,
                                            const Environment& environment,
@@ -130,7 +128,7 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
   }
   options.max_all_connections =
       static_cast<int>(std::min(connections, kMostLocal));
-  options.group_connections =
+  options.grant_connections =
       static_cast<int>(connections) - options.max_all_connections;
   options.group = settings.group;
   options.group_port = group;
@@ -260,6 +258,9 @@ class Sidecar {
                    "tenure.dev/role=holder; allow its service account to patch "
                    "pods";
     };
+    if (setup_.settings.embedded) {
+      options.embedded_port = access_.source->Current()->port;
+    }
     options.on_run = std::bind_front(&report::Reporter::OnRunEvent, &reporter_);
     options.on_run_step = [this](const status::RunStep& step) {
       run_lines_.On(step, os::ReadClocks().instant);
@@ -456,11 +457,10 @@ int RunSidecar(const SidecarSetup& setup, const Environment& environment,
     }
     return kExitConfiguration;
   };
-  const Result<std::int64_t> files =
-      setup.settings.group.empty()
-          ? ShareOpenFiles(setup.leases.size())
-          : ShareOpenFiles(setup.leases.size() + kLeasesLikeAGroup,
-                           kGroupConnections);
+  const Result<std::int64_t> files = ShareOpenFiles(
+      setup.leases.size() +
+          (setup.settings.group.empty() ? 0 : kLeasesLikeAGroup),
+      std::int64_t{server::kGrantListeners} * server::kGrantConnections);
   if (!files) return refuse(files.error());
   const Result<void> meant = CheckClusterIsMeant(setup.settings, environment);
   if (!meant) return refuse(meant.error());

@@ -204,6 +204,16 @@ void AnswerReady(const Call& call, const BoardView& view, http::Reply* reply) {
   }
 }
 
+void AnswerEmbedded(const BoardView& view, http::Reply* reply) {
+  if (view.embedded_port == 0) {
+    return SetError(404, true, "this sidecar runs without --embedded", reply);
+  }
+  // The name of a namespace needs no escaping.
+  SetJson(R"({"port":)" + std::to_string(view.embedded_port) +
+              R"(,"namespace":")" + std::string(view.name_space) + "\"}",
+          reply);
+}
+
 int StatusOf(ErrorCode code) {
   if (code == ErrorCode::kInvalidArgument) return 400;
   return code == ErrorCode::kConflict ? 409 : 503;
@@ -229,6 +239,8 @@ void Answer(const Call& call, const BoardView& view, http::Reply* reply) {
       return;
     case Route::kStopping:
       return SetYes(call, "stopping", reply);
+    case Route::kEmbedded:
+      return AnswerEmbedded(view, reply);
     case Route::kStartup:
       return AnswerStartup(call, view, reply);
     case Route::kDecided:

@@ -35,6 +35,7 @@ struct BoardView {
   Duration validity = Duration::max();  // limits the times in the response
   // With --await-decision: the caller must not take a standby's "no" as final.
   bool undecided = false;
+  std::uint16_t embedded_port = 0;  // 0 without --embedded
 };
 
 }  // namespace tenure::server

@@ -211,10 +211,7 @@ class Server : public LocalServer {
       const std::uint16_t port = bound.socket.port();
       if (bound.surface == Surface::kStatusTcp) status_port_ = port;
       if (bound.surface == Surface::kProbe) probe_port_ = port;
-      const int connections = composer_.options().max_connections +
-                              (bound.surface == Surface::kControl
-                                   ? composer_.options().group_connections
-                                   : 0);
+      const int connections = ConnectionsOf(bound.surface);
       listeners_.push_back(
           {std::move(bound.socket),
            {bound.surface, http_.get(), &composer_, &calls_, watchers_.get(),
@@ -287,6 +284,16 @@ class Server : public LocalServer {
       all += (all.empty() ? "" : "; ") + why;
     }
     return all;
+  }
+
+  int ConnectionsOf(Surface surface) const {
+    const LocalServerOptions& options = composer_.options();
+    if (surface == Surface::kProbe) return options.max_connections;
+    int more = std::min(options.grant_connections, kGrantConnections);
+    if (surface != Surface::kControl) {
+      more = (options.grant_connections - more) / (kGrantListeners - 1);
+    }
+    return options.max_connections + more;
   }
 
   // As long as somebody else has the status port.

@@ -50,6 +50,11 @@ struct ControlCall {
   bool of_run = false;  // it belongs to a run that on_run_step is told of
 };
 
+// For each of 1,024 callers: its bound connection, and one to ask on.
+inline constexpr int kGrantConnections = 2048;
+// Two sockets, and the status port for IPv4 and IPv6.
+inline constexpr int kGrantListeners = 4;
+
 struct LocalServerOptions {
   std::string name_space;
   std::string status_socket;  // path; "" for none. Mode 0666
@@ -72,10 +77,13 @@ struct LocalServerOptions {
   bool take_turns = false;  // leaving a term releases it
   // For --await-decision: how long /decidedz can fail. 0 without that flag.
   Duration decision_timeout{0};
+  std::uint16_t embedded_port = 0;  // of the API server of --embedded
   std::string group;
   GroupPort* group_port = nullptr;  // null without a group
-  int group_connections = 0;        // the control socket takes this many more
-  int max_connections = 256;        // on each listener
+  // More connections, of which each listener with grants takes up to
+  // kGrantConnections. The control socket, which has the locks, comes first.
+  int grant_connections = 0;
+  int max_connections = 256;  // on each listener
   // On all of them together: each gets an equal part, so that no crowd of
   // readers shuts out the probes, and the rest of the process keeps the
   // descriptors it needs to renew (S13).

@@ -14,6 +14,7 @@ ReplyComposer::ReplyComposer(const LocalServerOptions& options,
       now_(std::move(now)),
       metrics_(std::move(metrics)) {
   view_.name_space = options_.name_space;
+  view_.embedded_port = options_.embedded_port;
   view_.readiness = options_.readiness;
   view_.lease_set = options_.lease_set;
 }

@@ -64,6 +64,7 @@ constexpr auto kRoutes = std::to_array<RouteEntry>({
      {&P::kLease, &P::kFloor},
      LoopRequestKind::kFloor},
     {"/v1/stopping", Route::kStopping, Where::kSockets, kPost, Answerer::kSnapshot},
+    {"/v1/embedded", Route::kEmbedded, Where::kStatus, kGet, Answerer::kSnapshot},
     {"/startupz", Route::kStartup, Where::kProbe, kGet, Answerer::kSnapshot},
     {"/decidedz", Route::kDecided, Where::kProbe, kGet, Answerer::kSnapshot},
     {"/livez", Route::kLive, Where::kProbe, kGet, Answerer::kSnapshot},

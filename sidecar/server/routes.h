@@ -49,6 +49,7 @@ enum class Route {
   kRun,
   kFloor,
   kStopping,
+  kEmbedded,
   kStartup,
   kDecided,
   kLive,

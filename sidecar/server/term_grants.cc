@@ -17,8 +17,6 @@ namespace {
 using Kind = ControlRequest::Kind;
 using std::chrono::milliseconds;
 
-constexpr int kMaxGrants = 64;  // on each listener
-
 // The reply to a client that reports the success of a run.
 GrantReply ReplyToSuccess(const std::string& run,
                           const work::Outcome& outcome) {
@@ -55,14 +53,16 @@ struct TermGrants::Grant {
     Done done;
   };
 
-  Grant(const work::ClientOptions& options, const Instant& now)
-      : state(options, now),
+  Grant(const work::ClientOptions& options, const Instant& now,
+        http::Server* server)
+      : timer(server),
+        state(options, now),
         has_timeout(options.wait != Duration::max() && !options.repeats) {}
 
+  http::Timer timer;
   work::ClientGrant state;
   bool has_timeout;
   WorkRun run;  // `by` is the grant's id.
-  Surface surface = Surface::kStatusUnix;
   std::size_t lease = 0;
   bool any_slot = false;
   Done acquired;
@@ -89,11 +89,11 @@ struct TermGrants::Grant {
 
 TermGrants::TermGrants(http::Server* server, SnapshotBoard* board,
                        ReplyComposer* composer, LoopCalls* calls)
-    : board_(board),
+    : server_(server),
+      board_(board),
       composer_(composer),
       calls_(calls),
       post_(server->poster()),
-      timer_(server),
       idle_waits_(board->leases().size()) {}
 
 TermGrants::~TermGrants() = default;
@@ -103,34 +103,24 @@ std::function<void()> TermGrants::Waker() {
     if (!wake->wanted || wake->posted.exchange(true)) return;
     post([this] {
       wake_->posted = false;
-      Advance();
+      AdvanceAll();
     });
   };
 }
 
 void TermGrants::Acquire(const std::string& id, const Call& call, Done done) {
   const LocalServerOptions& options = composer_->options();
-  const int most = std::clamp(options.max_connections / 4, 1, kMaxGrants);
-  if (std::ranges::count_if(grants_, [&call](const auto& one) {
-        return one.second->surface == call.surface;
-      }) >= most) {
-    return Reply(&done, GrantError(503, "limit",
-                                   "expected at most " + std::to_string(most) +
-                                       " waiting or open terms and runs here, "
-                                       "found as many; try again later"));
-  }
   const work::ClientOptions client{
       call.grant.run,   call.grant.wait,           call.grant.bind,
       call.grant.lapse, options.hand_over_timeout, call.repeats};
-  Grant& grant = *(
-      grants_[id] = std::make_unique<Grant>(client, composer_->now().instant));
+  Grant& grant = *(grants_[id] = std::make_unique<Grant>(
+                       client, composer_->now().instant, server_));
   grant.run = {call.grant.run, id};
-  grant.surface = call.surface;
   grant.lease = call.lease.value_or(0);
   grant.any_slot = !call.lease;
   grant.acquired = std::move(done);
   wake_->wanted = true;
-  Advance();
+  Advance(&grant);
 }
 
 void TermGrants::Query(const std::string& id, Duration wait, Done done) {
@@ -141,7 +131,7 @@ void TermGrants::Query(const std::string& id, Duration wait, Done done) {
   if (grant->state.OnQuery(view.lease)) wait = Duration{0};
   grant->queries.push_back(
       {{view.lease.now, wait}, view.Version(), std::move(done)});
-  Advance();
+  Advance(grant);
 }
 
 void TermGrants::Unlock(const std::string& id, int code, bool release,
@@ -153,7 +143,7 @@ void TermGrants::Unlock(const std::string& id, int code, bool release,
       !grant->unlocked) {
     grant->state.RepeatUnlock(composer_->now().instant);
     grant->unlocked = std::move(done);
-    return Advance();
+    return Advance(grant);
   }
   if (grant == nullptr || grant->state.ended()) {
     return Reply(&done, reports_success ? GrantLost() : GrantReply{});
@@ -167,7 +157,7 @@ void TermGrants::Unlock(const std::string& id, int code, bool release,
   grant->reports_success = reports_success;
   grant->unlocked = std::move(done);
   Reply(&grant->acquired, GrantLost());
-  Advance();
+  Advance(grant);
 }
 
 void TermGrants::Abandon(const std::string& id, bool /*told*/) {
@@ -186,19 +176,29 @@ TermGrants::View TermGrants::ViewOf(const Grant& grant) const {
   return view;
 }
 
-void TermGrants::Advance() {
-  Duration next = Duration::max();
-  for (const auto& [id, grant] : grants_) {
-    next = std::min(next, Advance(grant.get()));
+void TermGrants::AdvanceAll() {
+  for (auto next = grants_.begin(); next != grants_.end();) {
+    Advance((next++)->second.get());
   }
-  std::erase_if(grants_, [](const auto& one) {
-    return one.second->phase() == work::Phase::kFinished;
-  });
+  FollowFailures();
+}
+
+// Grants affect each other only through the board, so a request or a timer
+// concerns one of them.
+void TermGrants::Advance(Grant* grant) {
+  const Duration next = Step(grant);
+  if (grant->phase() == work::Phase::kFinished) {
+    grants_.erase(grants_.find(grant->run.by));
+    return FollowFailures();
+  }
+  if (next == Duration::max()) return grant->timer.Cancel();
+  grant->timer.Start(std::max<Duration>(next, milliseconds(1)),
+                     [this, grant] { Advance(grant); });
+}
+
+void TermGrants::FollowFailures() {
   failures_.OnLease(!board_->Read(failed_lease_)->wanted_by.empty());
   wake_->wanted = !grants_.empty() || failures_.any();
-  if (next == Duration::max()) return timer_.Cancel();
-  timer_.Start(std::max<Duration>(next, milliseconds(1)),
-               [this] { Advance(); });
 }
 
 // It needs no timer, because each renewal of the holder changes the board.
@@ -214,7 +214,7 @@ void TermGrants::ReportIdleHolders(const Grant& waiting, const Instant& now) {
   }
 }
 
-Duration TermGrants::Advance(Grant* grant) {
+Duration TermGrants::Step(Grant* grant) {
   const View view = ViewOf(*grant);
   const Instant& now = view.lease.now;
   work::ClientGrant& state = grant->state;
@@ -268,7 +268,7 @@ void TermGrants::Send(Grant* grant, const work::Command& command) {
     grant->state.OnReply(
         composer_->now().instant,
         reply.error ? work::Reply::kTryAgain : work::Reply::kAccepted);
-    Advance();
+    Advance(grant);
   };
   calls_->Start(grant->Request(kind, command.generation), on_reply);
 }

@@ -49,10 +49,12 @@ class TermGrants : public GrantSource {
     std::atomic<bool> posted = false;
   };
 
-  void Advance();
+  void AdvanceAll();
+  void Advance(Grant* grant);  // which may destroy it
+  void FollowFailures();
   void ReportIdleHolders(const Grant& waiting, const Instant& now);
   // These return how long until they are due again, if nothing changes.
-  Duration Advance(Grant* grant);
+  Duration Step(Grant* grant);
   Duration AnswerQueries(Grant* grant, const View& view);
 
   void Send(Grant* grant, const work::Command& command);
@@ -63,12 +65,12 @@ class TermGrants : public GrantSource {
   View ViewOf(const Grant& grant) const;
   void Reply(Done* done, GrantReply reply);
 
+  http::Server* const server_;
   SnapshotBoard* const board_;
   ReplyComposer* const composer_;
   LoopCalls* const calls_;
   const http::Poster post_;
   const std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
-  http::Timer timer_;
   std::map<std::string, std::unique_ptr<Grant>> grants_;
   std::vector<IdleHolderWait> idle_waits_;  // by lease
   work::TermFailures failures_;

@@ -54,6 +54,38 @@ def test_no_command_changes_the_current_cluster(dev, laptop, local):
     assert leases(dev) == before
 
 
+@pytest.mark.quick
+@pytest.mark.parametrize("flags", [(), ("--namespace=own",)])
+def test_runs_and_locks_reach_the_embedded_server(dev, laptop, local, process, tmp_path, flags):
+    def said(line):
+        done = run(*line.split(), "--embedded", environment=laptop)
+        return done.returncode == 0 and done.stdout
+
+    local("--embedded", *flags)
+    before = leases(dev)
+    assert "--embedded" in run(*JOB.split(), "start", environment=laptop).stderr
+    work = "--", "sh", "-c", f"touch {tmp_path}/ran; sleep 60"
+    process("job", "exec", "--lock=billing", "--schedule=@yearly", *work, environment=laptop)
+    eventually(lambda: "@yearly" in (said(JOB) or ""))
+    assert said(f"{JOB} start") is not False
+    eventually((tmp_path / "ran").exists)
+    assert "billing" in said("locks") and "shop/billing" in said("runs")
+    assert leases(dev) == before
+
+
+def test_embedded_needs_such_a_sidecar_and_no_cluster(dev, laptop, local):
+    def refusal(*flags):
+        done = run("locks", "--embedded", *flags, environment=laptop)
+        return done.returncode, done.stderr
+
+    code, said = refusal()
+    assert code == 69 and "tenure run" in said
+    local("--lease=job", "--absent-lease=take")
+    for flags, cause in ((), "has no embedded"), (("--context=a",), "cannot be used together"):
+        code, said = refusal(*flags)
+        assert code == 64 and cause in said
+
+
 def test_a_named_cluster_is_changed_and_the_current_one_is_read(dev, laptop, local):
     local("--embedded")
     context = dev.kubeconfig.read_text().partition("current-context:")[2].split()[0]

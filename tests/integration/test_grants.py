@@ -1,6 +1,7 @@
 """Terms and runs through the grant routes, without a client library."""
 
 import concurrent.futures
+import resource
 import time
 
 import pytest
@@ -348,12 +349,16 @@ def test_any_slot_is_granted(sidecar, granted, request_grant):
     assert request_grant(pods[0].control_socket, "run=a").read() == (400, None)
 
 
-def test_too_many_grants_are_refused_at_once(holder, granted, request_grant):
-    terms = [granted(holder.status_socket) for _ in range(64)]
+def test_a_listener_grants_1024_terms_and_refuses_more_at_once(holder, granted, request_grant):
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    terms = [request_grant(holder.status_socket) for _ in range(1024)]
+    assert {term.read() for term in terms} == {(200, None)}
     assert request_grant(holder.status_socket).read() == (503, "limit")
     granted(holder.control_socket)
+    assert {term.ask().status for term in terms} == {200}
     terms[0].unlock()
-    granted(holder.status_socket)
+    terms[0].close()
+    eventually(lambda: request_grant(holder.status_socket).read() == (200, None))
 
 
 @pytest.mark.parametrize(

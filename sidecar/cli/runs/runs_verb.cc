@@ -75,6 +75,7 @@ std::vector<config::FlagSpec> RunsFlags() {
        "--group and --lock only narrow the jobs that are checked.",
        ""});
   std::ranges::move(ClusterFlags(), std::back_inserter(flags));
+  flags.push_back(EmbeddedFlag());
   flags.push_back(OutputFormatFlag());
   return flags;
 }
@@ -88,6 +89,7 @@ struct Request {
 
 bool NamesCluster(const config::ParsedFlags& flags) {
   return config::FlagIsOn(flags, "all-namespaces") ||
+         config::FlagIsOn(flags, "embedded") ||
          std::ranges::any_of(ClusterFlags(), [&](const config::FlagSpec& flag) {
            return flags.given.contains(flag.name);
          });
@@ -386,6 +388,8 @@ int JudgeJobs(const config::ParsedFlags& flags, const JobChoice& choice,
     if (!flags.given.contains(name)) continue;
     cluster_flags.push_back("--" + name + "=" + flags.given.at(name).back());
   }
+  if (config::FlagIsOn(flags, "embedded"))
+    cluster_flags.emplace_back("--embedded");
   AddRemoveCommands(cluster_flags, &*overview);
   if (choice.empty()) {
     PrintOverview(*overview, request.format, environment);

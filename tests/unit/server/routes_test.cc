@@ -31,6 +31,7 @@ const std::vector<Served> kServed = {
     {"/v1/generation", "GET", Route::kGeneration, kRead},
     {"/v1/check", "GET", Route::kCheck, kRead},
     {"/v1/watch", "GET", Route::kWatch, kRead},
+    {"/v1/embedded", "GET", Route::kEmbedded, kRead},
     {"/v1/work", "POST", Route::kWork, {Surface::kControl}},
     {"/v1/done", "POST", Route::kDone, {Surface::kControl}},
     {"/v1/release", "POST", Route::kRelease, {Surface::kControl}},
