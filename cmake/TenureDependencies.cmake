@@ -45,7 +45,7 @@ target_link_libraries(tenure_dep_cctz INTERFACE "${TENURE_CCTZ}")
 # Debian 12's Abseil includes <ciso646>, which has a #warning.
 target_compile_options(tenure_dep_cctz INTERFACE -Wno-cpp)
 
-# For sidecar/base, which the simulations compile once more.
+# For sidecar/support/base, which the simulations compile once more.
 add_library(tenure_dep_base INTERFACE)
 target_link_libraries(tenure_dep_base INTERFACE Boost::headers OpenSSL::Crypto tenure_dep_cctz)
 

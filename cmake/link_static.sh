@@ -7,7 +7,7 @@
 #   getaddrinfo, getgrnam_r,  main() limits them to files and DNS, which are part of
 #   getpwuid, getpwuid_r,     the program
 #   getservbyname
-#   dlopen                    replaced by sidecar/os/no_plugins.cc, which loads nothing
+#   dlopen                    replaced by sidecar/support/os/no_plugins.cc, which loads nothing
 #   gethostbyname             in OpenSSL's BIO_gethostbyname, which nothing calls
 set -uo pipefail
 explained="Using '(getaddrinfo|getgrnam_r|getpwuid(_r)?|getservbyname|dlopen|gethostbyname)' in statically linked"

@@ -1,6 +1,13 @@
-# In the direction of the dependencies: base < authority < coordinator < adapters < daemon < cli.
-foreach(folder base os yaml cron authority group http status work coordinator access kube report server telemetry
-               config exec fence probe daemon workload inject check cli)
+# In the direction of the dependencies, one part on each line.
+foreach(folder
+    support/base support/os support/yaml support/cron support/http
+    core/authority core/group core/status core/work
+    config
+    kubernetes/access kubernetes/kube
+    daemon/coordinator daemon/report daemon/server daemon/telemetry daemon
+    exec exec/fence exec/probe
+    manifests/workload manifests/inject manifests/check
+    cli)
   add_subdirectory(${folder})
 endforeach()
 

@@ -2,7 +2,7 @@
 #ifndef TENURE_TESTS_PASSING_TIME_H_
 #define TENURE_TESTS_PASSING_TIME_H_
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure {
 

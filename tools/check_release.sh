@@ -52,7 +52,7 @@ fi
 # ___dlopen is the C library's. Where the names share an address, plugins are loaded.
 places=$(nm "$binary" | awk '$3 == "dlopen" || $3 == "___dlopen" {print $1}' | sort -u)
 if [ "$(wc -l <<<"$places")" -ne 2 ]; then
-  echo "$binary: expected dlopen of sidecar/os/no_plugins.cc, found another" >&2
+  echo "$binary: expected dlopen of sidecar/support/os/no_plugins.cc, found another" >&2
   failed=1
 fi
 hello=version

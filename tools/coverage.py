@@ -32,13 +32,13 @@ class Part(typing.NamedTuple):
 
 PARTS = {
     "authority": Part(
-        "sidecar/authority/**/*.*",
+        "sidecar/core/authority/**/*.*",
         # The second for what only a sequence of moves reaches.
         ("tests/unit/authority/authority_test", "tests/exhaustive/exhaustive_test"),
     ),
-    "group": Part("sidecar/group/**/*.*", ("tests/unit/group/group_test",)),
-    "grants": Part("sidecar/server/*grant*", ("tests/unit/server/grants_test",)),
-    "work": Part("sidecar/work/*", ("tests/unit/work/work_test", "tests/unit/server/grants_test")),
+    "group": Part("sidecar/core/group/**/*.*", ("tests/unit/group/group_test",)),
+    "grants": Part("sidecar/daemon/server/*grant*", ("tests/unit/server/grants_test",)),
+    "work": Part("sidecar/core/work/*", ("tests/unit/work/work_test", "tests/unit/server/grants_test")),
 }
 
 

@@ -38,7 +38,7 @@ TIDY = os.environ.get("CLANG_TIDY", "clang-tidy-22")
 # The C++ client is a CMake project of its own, so no compile command has its headers.
 CLIENT = f"-I{ROOT}/clients/cpp/include"
 # A file that the build does not compile is read with the flags of this one.
-PLAIN_SOURCE = ROOT / "sidecar/base/check.cc"
+PLAIN_SOURCE = ROOT / "sidecar/support/base/check.cc"
 FOUND = re.compile(r"^\S.*: (?:error|warning): .*\[[^\]]+\]$")
 EXEMPT = lint.exempt_files(ROOT)
 # Reported in exempt files, too.

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::api_server {
 namespace {

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/http/message.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/message.h"
 
 namespace tenure::api_server {
 

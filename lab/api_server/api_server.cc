@@ -7,8 +7,8 @@
 #include "lab/api_server/lease_exchange.h"
 #include "lab/api_server/server_state.h"
 #include "lab/api_server/storage.h"
-#include "sidecar/http/listening_socket.h"
-#include "sidecar/http/server.h"
+#include "sidecar/support/http/listening_socket.h"
+#include "sidecar/support/http/server.h"
 
 namespace tenure::api_server {
 namespace {

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::api_server {
 

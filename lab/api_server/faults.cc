@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "lab/api_server/lease_rules.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::api_server {
 namespace {

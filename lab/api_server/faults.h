@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "lab/api_server/api_message.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::api_server {
 

@@ -10,8 +10,8 @@
 
 #include "lab/api_server/discovery.h"
 #include "lab/api_server/list_page.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::api_server {
 namespace {

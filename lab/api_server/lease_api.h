@@ -13,7 +13,7 @@
 #include "lab/api_server/lease_rules.h"
 #include "lab/api_server/lease_table.h"
 #include "lab/api_server/watch_feed.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::api_server {
 

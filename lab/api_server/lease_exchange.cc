@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "lab/api_server/open_watch.h"
-#include "sidecar/http/request_target.h"
+#include "sidecar/support/http/request_target.h"
 
 namespace tenure::api_server {
 namespace {

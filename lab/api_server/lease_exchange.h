@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "lab/api_server/server_state.h"
-#include "sidecar/http/server.h"
+#include "sidecar/support/http/server.h"
 
 namespace tenure::api_server {
 

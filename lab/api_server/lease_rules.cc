@@ -9,9 +9,9 @@
 #include <stdexcept>
 #include <utility>
 
-#include "sidecar/base/rfc3339.h"
 #include "sidecar/config/lease_name.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::api_server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <iterator>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::api_server {
 namespace {

@@ -11,9 +11,9 @@
 #include "lab/api_server/api_message.h"
 #include "lab/api_server/lease_rules.h"
 #include "lab/api_server/lease_table.h"
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
-#include "sidecar/http/message.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/http/message.h"
 
 namespace tenure::api_server {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::api_server {
 namespace {

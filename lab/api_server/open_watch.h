@@ -10,7 +10,7 @@
 
 #include "lab/api_server/faults.h"
 #include "lab/api_server/watch_feed.h"
-#include "sidecar/http/server.h"
+#include "sidecar/support/http/server.h"
 
 namespace tenure::api_server {
 

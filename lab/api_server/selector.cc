@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::api_server {
 namespace {

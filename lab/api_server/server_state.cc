@@ -5,7 +5,7 @@
 
 #include "lab/api_server/lease_rules.h"
 #include "lab/api_server/storage.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::api_server {
 namespace {

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "lab/api_server/lease_rules.h"
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::api_server {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "lab/api_server/api_message.h"
 #include "lab/api_server/lease_table.h"
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::api_server {
 

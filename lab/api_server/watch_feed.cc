@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::api_server {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sidecar/exec/process/descendants.h"
-#include "sidecar/os/program.h"
+#include "sidecar/support/os/program.h"
 
 namespace tenure::drill {
 namespace {

@@ -16,10 +16,10 @@
 #include "lab/drill/child.h"
 #include "lab/drill/event.h"
 #include "lab/drill/writer.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/http/client.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::drill {
 

@@ -20,12 +20,12 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/duration_text.h"
 #include "sidecar/exec/process/descendants.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/program.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/program.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::drill {
 namespace {

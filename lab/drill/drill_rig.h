@@ -25,10 +25,10 @@
 #include "lab/drill/options.h"
 #include "lab/drill/server.h"
 #include "lab/drill/store_client.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/process/boot_timer.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::drill {
 

@@ -9,8 +9,8 @@
 #include "lab/drill/drill_rig.h"
 #include "lab/drill/late_requests.h"
 #include "lab/drill/scripts.h"
-#include "sidecar/base/text.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::drill {
 namespace {

@@ -12,7 +12,7 @@
 #include "lab/drill/event.h"
 #include "lab/drill/options.h"
 #include "lab/drill/verdict.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::drill {
 

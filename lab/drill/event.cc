@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::drill {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "lab/drill/store_message.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::drill {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "lab/drill/event.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::drill {
 namespace {

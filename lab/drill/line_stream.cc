@@ -14,9 +14,9 @@
 #include <system_error>
 #include <utility>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::drill {
 namespace {

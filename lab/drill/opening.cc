@@ -9,7 +9,7 @@
 
 #include "lab/drill/event.h"
 #include "lab/drill/late_requests.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::drill {
 namespace {

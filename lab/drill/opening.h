@@ -12,7 +12,7 @@
 
 #include "lab/drill/contender.h"
 #include "lab/drill/drill_rig.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::drill {
 

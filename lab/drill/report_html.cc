@@ -11,7 +11,7 @@
 #include "lab/drill/report_text.h"
 #include "lab/drill/timeline.h"
 #include "lab/drill/verdict.h"
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::drill {
 namespace {

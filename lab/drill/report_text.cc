@@ -8,9 +8,9 @@
 
 #include "lab/drill/event.h"
 #include "lab/drill/verdict.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::drill {
 namespace {

@@ -11,7 +11,7 @@
 #include "lab/drill/event.h"
 #include "lab/drill/opening.h"
 #include "lab/drill/writer.h"
-#include "sidecar/base/duration_text.h"
+#include "sidecar/support/base/duration_text.h"
 
 namespace tenure::drill {
 namespace {

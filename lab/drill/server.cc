@@ -10,10 +10,10 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/base/text.h"
-#include "sidecar/http/client.h"
-#include "sidecar/http/json.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::drill {
 namespace {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "sidecar/exec/process/descendants.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::drill {
 namespace {

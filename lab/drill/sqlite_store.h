@@ -13,7 +13,7 @@
 #include <string>
 
 #include "lab/drill/store_message.h"
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::drill {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/os/program.h"
+#include "sidecar/support/os/program.h"
 
 namespace tenure::drill {
 namespace {

@@ -14,8 +14,8 @@
 
 #include "lab/drill/line_stream.h"
 #include "lab/drill/store_message.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::drill {
 

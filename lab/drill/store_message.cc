@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::drill {
 namespace {

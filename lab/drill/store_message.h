@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::drill {
 

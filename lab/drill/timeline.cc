@@ -15,9 +15,9 @@
 #include "lab/drill/event.h"
 #include "lab/drill/report_text.h"
 #include "lab/drill/verdict.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::drill {
 namespace {

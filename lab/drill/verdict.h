@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "lab/drill/event.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::drill {
 

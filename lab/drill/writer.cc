@@ -17,11 +17,11 @@
 #include "lab/drill/event.h"
 #include "lab/drill/line_stream.h"
 #include "lab/drill/store_message.h"
-#include "sidecar/http/client.h"
-#include "sidecar/http/json.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::drill {
 namespace {

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "lab/drill/store_client.h"
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::drill {
 

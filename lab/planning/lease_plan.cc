@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <utility>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::planning {
 namespace {

@@ -21,9 +21,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::planning {
 

@@ -7,8 +7,8 @@
 
 #include "lab/planning/lease_plan.h"
 #include "lab/planning/plan_text.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/http/json.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::planning {
 namespace {

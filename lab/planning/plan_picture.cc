@@ -11,10 +11,10 @@
 
 #include "lab/planning/lease_plan.h"
 #include "lab/planning/plan_text.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::planning {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "lab/planning/lease_plan.h"
-#include "sidecar/authority/authority_options.h"
+#include "sidecar/core/authority/authority_options.h"
 
 namespace tenure::planning {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <system_error>
 
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::verbs {
 namespace {

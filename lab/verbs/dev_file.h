@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::verbs {
 

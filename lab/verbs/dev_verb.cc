@@ -14,13 +14,13 @@
 #include "lab/verbs/dev_file.h"
 #include "lab/verbs/lab_verbs.h"
 #include "lab/verbs/version_file.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::verbs {
 namespace {

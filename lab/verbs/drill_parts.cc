@@ -6,10 +6,10 @@
 #include "lab/drill/sqlite_store.h"
 #include "lab/drill/writer.h"
 #include "lab/verbs/lab_verbs.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::verbs {
 namespace {

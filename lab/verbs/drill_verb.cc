@@ -17,16 +17,16 @@
 #include "lab/drill/scripts.h"
 #include "lab/drill/store_client.h"
 #include "lab/verbs/lab_verbs.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::verbs {
 namespace {

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "lab/verbs/lab_verbs.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/config/completion.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::verbs {
 namespace {

@@ -13,11 +13,11 @@
 #include <string>
 #include <system_error>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::verbs {
 namespace {

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::verbs {
 

@@ -12,16 +12,16 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/test_fence.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/exec/fence/begin_mysql.h"
+#include "sidecar/exec/fence/begin_postgres.h"
 #include "sidecar/exec/process/command.h"
-#include "sidecar/fence/begin_mysql.h"
-#include "sidecar/fence/begin_postgres.h"
-#include "sidecar/os/exit_on_signals.h"
-#include "sidecar/os/program.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/exit_on_signals.h"
+#include "sidecar/support/os/program.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::cli {
 namespace {

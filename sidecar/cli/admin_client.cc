@@ -8,16 +8,16 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/embedded_mark.h"
-#include "sidecar/http/client.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

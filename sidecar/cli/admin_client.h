@@ -22,14 +22,14 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/daemon/access_choice.h"
-#include "sidecar/kube/api_client.h"
-#include "sidecar/kube/lease_client.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/kubernetes/kube/lease_client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -7,19 +7,19 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
-#include "sidecar/check/judge.h"
-#include "sidecar/check/report.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/cluster_survey.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/pause.h"
+#include "sidecar/manifests/check/judge.h"
+#include "sidecar/manifests/check/report.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/pause.h"
 
 namespace tenure::cli {
 namespace {

@@ -10,17 +10,17 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/text.h"
-#include "sidecar/check/api_documents.h"
-#include "sidecar/check/pod_trial.h"
-#include "sidecar/check/workload.h"
 #include "sidecar/config/lease_name.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/http_outcome.h"
-#include "sidecar/kube/lease_codec.h"
-#include "sidecar/workload/kinds.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/http_outcome.h"
+#include "sidecar/kubernetes/kube/lease_codec.h"
+#include "sidecar/manifests/check/api_documents.h"
+#include "sidecar/manifests/check/pod_trial.h"
+#include "sidecar/manifests/check/workload.h"
+#include "sidecar/manifests/workload/kinds.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

@@ -7,9 +7,9 @@
 
 #include <string>
 
-#include "sidecar/base/error.h"
-#include "sidecar/check/facts.h"
-#include "sidecar/kube/api_client.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/manifests/check/facts.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::cli {
 

@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/cli/lab_program.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/completion.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::cli {
 namespace {

@@ -13,11 +13,6 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/base/trial_variable.h"
 #include "sidecar/cli/acquire_steps.h"
 #include "sidecar/cli/fence_preflight.h"
 #include "sidecar/cli/nested_exec.h"
@@ -38,6 +33,7 @@
 #include "sidecar/exec/group/shards_run.h"
 #include "sidecar/exec/group/skip_pipe.h"
 #include "sidecar/exec/lease/exec_run.h"
+#include "sidecar/exec/probe/command_probe.h"
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/executable.h"
 #include "sidecar/exec/process/options.h"
@@ -45,10 +41,14 @@
 #include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/terminal.h"
 #include "sidecar/exec/process/trial_files.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/program.h"
-#include "sidecar/os/signals.h"
-#include "sidecar/probe/command_probe.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/base/trial_variable.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/program.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::cli {
 namespace {

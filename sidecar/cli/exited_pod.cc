@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "sidecar/http/json.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

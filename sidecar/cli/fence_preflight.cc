@@ -10,15 +10,15 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/fence/begin_mysql.h"
-#include "sidecar/fence/begin_postgres.h"
-#include "sidecar/fence/term_account.h"
-#include "sidecar/http/client.h"
-#include "sidecar/http/json.h"
-#include "sidecar/os/exit_on_signals.h"
-#include "sidecar/os/pause.h"
+#include "sidecar/exec/fence/begin_mysql.h"
+#include "sidecar/exec/fence/begin_postgres.h"
+#include "sidecar/exec/fence/term_account.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/os/exit_on_signals.h"
+#include "sidecar/support/os/pause.h"
 
 namespace tenure::cli {
 namespace {

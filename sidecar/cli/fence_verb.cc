@@ -6,15 +6,15 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/fence/account_sql.h"
-#include "sidecar/fence/postgres_sql.h"
+#include "sidecar/exec/fence/account_sql.h"
+#include "sidecar/exec/fence/postgres_sql.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

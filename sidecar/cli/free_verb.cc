@@ -8,23 +8,23 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/authority/kernel/observation.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/exited_pod.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/kube/api_client.h"
-#include "sidecar/kube/lease_client.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/pause.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/authority/kernel/observation.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/kubernetes/kube/lease_client.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/pause.h"
 
 namespace tenure::cli {
 namespace {

@@ -11,16 +11,16 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/group/api.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/api_client.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/lease_request.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/lease_request.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

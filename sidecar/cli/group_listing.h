@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/flag_parser.h"
-#include "sidecar/group/api.h"
-#include "sidecar/kube/api_client.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::cli {
 

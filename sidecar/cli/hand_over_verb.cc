@@ -9,17 +9,17 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/kube/lease_client.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/pause.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/kubernetes/kube/lease_client.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/pause.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::cli {
 namespace {

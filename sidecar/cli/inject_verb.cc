@@ -15,21 +15,21 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/inject/inject.h"
-#include "sidecar/inject/limits.h"
-#include "sidecar/inject/options.h"
-#include "sidecar/workload/annotations.h"
-#include "sidecar/workload/hazard.h"
-#include "sidecar/yaml/unicode.h"
+#include "sidecar/manifests/inject/inject.h"
+#include "sidecar/manifests/inject/limits.h"
+#include "sidecar/manifests/inject/options.h"
+#include "sidecar/manifests/workload/annotations.h"
+#include "sidecar/manifests/workload/hazard.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/yaml/unicode.h"
 
 namespace tenure::cli {
 namespace {

@@ -12,13 +12,13 @@
 #include <string_view>
 #include <system_error>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/build_info.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::cli {
 namespace {

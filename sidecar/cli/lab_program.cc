@@ -3,9 +3,9 @@
 #include <system_error>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/daemon/embedded_server.h"
-#include "sidecar/os/program.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/program.h"
 
 namespace tenure::cli {
 

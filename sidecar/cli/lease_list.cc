@@ -9,15 +9,15 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/authority/rollout.h"
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/status/lease_status.h"
-#include "sidecar/status/rollout_text.h"
+#include "sidecar/core/authority/rollout.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/core/status/rollout_text.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/kube/lease_client.h"
+#include "sidecar/kubernetes/kube/lease_client.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -5,17 +5,17 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/kube/lease_client.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/kubernetes/kube/lease_client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

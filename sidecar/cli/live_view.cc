@@ -10,12 +10,12 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/status/holder_text.h"
-#include "sidecar/status/lease_status.h"
-#include "sidecar/status/rollout_text.h"
+#include "sidecar/core/status/holder_text.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/core/status/rollout_text.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include <deque>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

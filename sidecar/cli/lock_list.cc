@@ -11,18 +11,18 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/group/api.h"
-#include "sidecar/group/end_of_hold.h"
-#include "sidecar/group/names.h"
-#include "sidecar/group/options.h"
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/core/group/end_of_hold.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/core/group/options.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

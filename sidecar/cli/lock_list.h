@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -5,9 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lock_list.h"
@@ -15,9 +12,12 @@
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/group/api.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

@@ -7,19 +7,19 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/kernel/generation.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/group/api.h"
-#include "sidecar/kube/api_client.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/lease_request.h"
+#include "sidecar/core/authority/kernel/generation.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/lease_request.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 namespace {

@@ -6,14 +6,14 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/error.h"
 #include "sidecar/cli/status_summary.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/yaml/parse.h"
-#include "sidecar/yaml/unicode.h"
-#include "sidecar/yaml/write.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/yaml/parse.h"
+#include "sidecar/support/yaml/unicode.h"
+#include "sidecar/support/yaml/write.h"
 
 namespace tenure::cli {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/cli/status_summary.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::cli {
 

@@ -8,20 +8,20 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/kernel/generation.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/http/client.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/pause.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/authority/kernel/generation.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/pause.h"
 
 namespace tenure::cli {
 namespace {

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/host_facts.h"
@@ -14,6 +13,7 @@
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/sidecar_process.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/cron/warnings.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/warnings.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::cli {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::cli {
 

@@ -4,16 +4,16 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/status_summary.h"
-#include "sidecar/http/client.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/status/error_json.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/authority/authority_snapshot.h"
+#include "sidecar/core/status/error_json.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

@@ -6,11 +6,11 @@
 
 #include <string>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/status_summary.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/http/client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::cli {
 

@@ -4,11 +4,11 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
-#include "sidecar/status/holder_text.h"
-#include "sidecar/status/rollout_text.h"
+#include "sidecar/core/status/holder_text.h"
+#include "sidecar/core/status/rollout_text.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

@@ -8,9 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/live_view.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/sidecar_answer.h"
@@ -22,10 +19,13 @@
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/http/client.h"
-#include "sidecar/probe/command_probe.h"
-#include "sidecar/probe/start_hook.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/exec/probe/command_probe.h"
+#include "sidecar/exec/probe/start_hook.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::cli {
 namespace {

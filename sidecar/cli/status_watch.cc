@@ -11,9 +11,6 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/live_view.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/sidecar_answer.h"
@@ -21,10 +18,13 @@
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/core/status/lease_status.h"
 #include "sidecar/daemon/terminal.h"
-#include "sidecar/http/client.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

@@ -4,17 +4,17 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/exec_flag_table.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/flag_rules.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/setting_table.h"
-#include "sidecar/cron/job_spec.h"
-#include "sidecar/http/json.h"
-#include "sidecar/workload/annotations.h"
-#include "sidecar/workload/hazard.h"
+#include "sidecar/manifests/workload/annotations.h"
+#include "sidecar/manifests/workload/hazard.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/job_spec.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

@@ -15,22 +15,22 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/fence/fence_report.h"
-#include "sidecar/fence/program_trial.h"
-#include "sidecar/fence/takeover_trial.h"
-#include "sidecar/fence/tested_store.h"
-#include "sidecar/http/client.h"
-#include "sidecar/http/json.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/exit_on_signals.h"
-#include "sidecar/os/pause.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/exec/fence/fence_report.h"
+#include "sidecar/exec/fence/program_trial.h"
+#include "sidecar/exec/fence/takeover_trial.h"
+#include "sidecar/exec/fence/tested_store.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/client.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/exit_on_signals.h"
+#include "sidecar/support/os/pause.h"
 
 namespace tenure::cli {
 namespace {

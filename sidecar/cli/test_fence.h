@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/output_format.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/cli/acquire_steps.h"
 #include "sidecar/cli/lab_program.h"
 #include "sidecar/cli/output_format.h"
@@ -18,6 +17,7 @@
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/build_info.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::cli {
 namespace {

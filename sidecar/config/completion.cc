@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

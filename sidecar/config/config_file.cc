@@ -8,16 +8,16 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
-#include "sidecar/os/whole_file.h"
-#include "sidecar/yaml/node.h"
-#include "sidecar/yaml/parse.h"
-#include "sidecar/yaml/unicode.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/whole_file.h"
+#include "sidecar/support/yaml/node.h"
+#include "sidecar/support/yaml/parse.h"
+#include "sidecar/support/yaml/unicode.h"
 
 namespace tenure::config {
 namespace {

@@ -10,14 +10,14 @@
 #include <map>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/job_flags.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/group/options.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/core/group/options.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::config {
 namespace {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 

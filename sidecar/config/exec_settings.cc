@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/exec_flag_table.h"
 #include "sidecar/config/flag_rules.h"
 #include "sidecar/config/job_flags.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

@@ -14,12 +14,12 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/run_identity.h"
-#include "sidecar/cron/schedule.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/cron/schedule.h"
 
 namespace tenure::config {
 

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/closest_name.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/check.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/cron/job_spec.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/cron/job_spec.h"
 
 namespace tenure::config {
 

@@ -7,10 +7,10 @@
 
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/exec_flag_table.h"
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 

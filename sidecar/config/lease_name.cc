@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 

@@ -9,8 +9,8 @@
 #include <map>
 #include <string>
 
-#include "sidecar/authority/authority_options.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/core/authority/authority_options.h"
 
 namespace tenure::config {
 

@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/config/config_file.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/lease_name.h"
@@ -16,6 +14,8 @@
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/unknown_variables.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::config {
 namespace {

@@ -7,12 +7,12 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/authority/run_id_checks.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/core/authority/run_id_checks.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::config {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sidecar/config/settings.h"
-#include "sidecar/group/options.h"
+#include "sidecar/core/group/options.h"
 
 namespace tenure::config {
 namespace {

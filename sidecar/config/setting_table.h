@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 

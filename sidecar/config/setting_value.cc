@@ -13,14 +13,14 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::config {
 

@@ -5,14 +5,14 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/config/config_file.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/yaml/node.h"
-#include "sidecar/yaml/write.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/yaml/node.h"
+#include "sidecar/support/yaml/write.h"
 
 namespace tenure::config {
 namespace {

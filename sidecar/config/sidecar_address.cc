@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 namespace {

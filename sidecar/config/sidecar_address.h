@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/http/client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::config {
 

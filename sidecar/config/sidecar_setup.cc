@@ -10,15 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/kernel/silence.h"
-#include "sidecar/authority/lease_set.h"
-#include "sidecar/authority/policy/revisions_text.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/hex.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/flag_rules.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/lease_name.h"
@@ -26,6 +17,15 @@
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/kernel/silence.h"
+#include "sidecar/core/authority/lease_set.h"
+#include "sidecar/core/authority/policy/revisions_text.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/hex.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

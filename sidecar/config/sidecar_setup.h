@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/lease_set.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/lease_set.h"
 
 namespace tenure::config {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <system_error>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::config {
 namespace {

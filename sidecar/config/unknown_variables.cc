@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/exec_flag_table.h"
 #include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

@@ -8,15 +8,15 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/settings_text.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::config {
 

@@ -11,19 +11,19 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/access/access_readers.h"
-#include "sidecar/access/api_access.h"
-#include "sidecar/access/credential_text.h"
-#include "sidecar/access/kubeconfig.h"
-#include "sidecar/access/server_url.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/daemon/embedded_server.h"
 #include "sidecar/exec/process/terminal.h"
-#include "sidecar/os/program.h"
+#include "sidecar/kubernetes/access/access_readers.h"
+#include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/kubernetes/access/credential_text.h"
+#include "sidecar/kubernetes/access/kubeconfig.h"
+#include "sidecar/kubernetes/access/server_url.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/program.h"
 
 namespace tenure::daemon {
 namespace {

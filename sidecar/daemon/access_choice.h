@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/access/api_access.h"
-#include "sidecar/base/error.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::daemon {
 

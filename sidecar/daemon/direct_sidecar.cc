@@ -12,13 +12,13 @@
 #include <string>
 #include <system_error>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/config/direct_setup.h"
 #include "sidecar/config/host_facts.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/sidecar_process.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::daemon {
 namespace {

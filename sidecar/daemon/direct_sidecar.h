@@ -10,10 +10,10 @@
 #include <expected>
 #include <string>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::daemon {
 

@@ -4,9 +4,9 @@
 
 #include <filesystem>
 
-#include "sidecar/base/text.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/sidecar_setup.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::daemon {
 namespace {

@@ -11,10 +11,10 @@
 
 #include <string>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::daemon {
 

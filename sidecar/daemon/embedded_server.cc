@@ -3,7 +3,7 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/os/program.h"
+#include "sidecar/support/os/program.h"
 
 namespace tenure::daemon {
 

@@ -6,9 +6,9 @@
 
 #include <string>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/settings.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/os/child_process.h"
 
 namespace tenure::daemon {
 

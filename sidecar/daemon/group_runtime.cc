@@ -8,20 +8,20 @@
 #include <thread>
 #include <utility>
 
-#include "sidecar/access/tls_context.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/coordinator/driver.h"
-#include "sidecar/coordinator/group_loop.h"
-#include "sidecar/coordinator/loop.h"
-#include "sidecar/coordinator/member_store.h"
+#include "sidecar/core/status/reason_text.h"
 #include "sidecar/daemon/build_info.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/group_transport.h"
-#include "sidecar/kube/lease_transport.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/signals.h"
-#include "sidecar/report/run_observers.h"
-#include "sidecar/status/reason_text.h"
+#include "sidecar/daemon/coordinator/driver.h"
+#include "sidecar/daemon/coordinator/group_loop.h"
+#include "sidecar/daemon/coordinator/loop.h"
+#include "sidecar/daemon/coordinator/member_store.h"
+#include "sidecar/daemon/report/run_observers.h"
+#include "sidecar/kubernetes/access/tls_context.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/group_transport.h"
+#include "sidecar/kubernetes/kube/lease_transport.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::daemon {
 namespace {

@@ -9,12 +9,12 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/access/api_access.h"
-#include "sidecar/base/error.h"
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/coordinator/group_port.h"
-#include "sidecar/report/reporter.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/coordinator/group_port.h"
+#include "sidecar/daemon/report/reporter.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
+#include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::daemon {
 

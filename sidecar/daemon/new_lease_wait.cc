@@ -8,10 +8,10 @@
 #include <set>
 #include <string>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::daemon {
 namespace {

@@ -7,9 +7,9 @@
 
 #include <memory>
 
-#include "sidecar/coordinator/loop.h"
-#include "sidecar/coordinator/recorder.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/coordinator/loop.h"
+#include "sidecar/daemon/coordinator/recorder.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 namespace tenure::daemon {
 

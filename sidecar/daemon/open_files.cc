@@ -11,7 +11,7 @@
 #include <system_error>
 #include <vector>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::daemon {
 namespace {

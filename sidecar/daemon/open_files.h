@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::daemon {
 

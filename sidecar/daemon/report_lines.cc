@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/base/error.h"
-#include "sidecar/report/report.h"
+#include "sidecar/daemon/report/report.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::daemon {
 namespace {

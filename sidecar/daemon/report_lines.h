@@ -6,8 +6,8 @@
 #define TENURE_DAEMON_REPORT_LINES_H_
 
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/report/reporter_options.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/report/reporter_options.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 namespace tenure::daemon {
 

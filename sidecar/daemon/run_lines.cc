@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sidecar/base/duration_text.h"
+#include "sidecar/support/base/duration_text.h"
 
 namespace tenure::daemon {
 

@@ -9,9 +9,9 @@
 #include <map>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/status/run_step.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/core/status/run_step.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::daemon {
 

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/lease_set.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
+#include "sidecar/core/authority/lease_set.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "sidecar/daemon/build_info.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::daemon {
 namespace {

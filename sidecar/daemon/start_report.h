@@ -9,7 +9,7 @@
 #include <string>
 
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 namespace tenure::daemon {
 

@@ -6,7 +6,7 @@
 
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 namespace tenure::daemon {
 

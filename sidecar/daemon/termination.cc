@@ -13,8 +13,8 @@
 #include <memory>
 #include <utility>
 
-#include "sidecar/base/check.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/os/child_process.h"
 
 namespace tenure::daemon {
 namespace {

@@ -8,10 +8,10 @@
 #include <memory>
 #include <utility>
 
-#include "sidecar/coordinator/control_port.h"
-#include "sidecar/coordinator/snapshot_board.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/server/local_server.h"
+#include "sidecar/daemon/coordinator/control_port.h"
+#include "sidecar/daemon/coordinator/snapshot_board.h"
+#include "sidecar/daemon/server/local_server.h"
+#include "sidecar/support/os/clock.h"
 
 namespace {
 

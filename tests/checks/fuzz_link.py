@@ -28,7 +28,7 @@ def listed(root: pathlib.Path) -> set[str]:
         for start in (r"set\(_targets", r"foreach\(_library", r"set\(_more")
     )
     paths = [root / "sidecar" / name for name in more]
-    paths += [path for name in folders for path in (root / "sidecar" / name).rglob("*.cc")]
+    paths += [path for name in folders for path in root.glob(f"sidecar/**/{name}/**/*.cc")]
     for name in targets:
         path = name.strip('"').replace("${PROJECT_SOURCE_DIR}", str(root))
         paths.append(root / "tests/fuzz" / path)

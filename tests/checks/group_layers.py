@@ -1,12 +1,12 @@
-"""The order of the folders in sidecar/group. The safety kernel sees no policy."""
+"""The order of the folders in sidecar/core/group. The safety kernel sees no policy."""
 
 import pathlib
 
 import includes
 import tree
 
-GROUP = "sidecar/group/"
-# "" stands for the values and the view, which lie in sidecar/group itself.
+GROUP = "sidecar/core/group/"
+# "" stands for the values and the view, which lie in sidecar/core/group itself.
 ORDER = ("", "ownership", "grants", "locks", "records", "runs", "jobs", "shards", "member")
 
 

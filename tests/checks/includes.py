@@ -14,29 +14,29 @@ PRODUCT = ("sidecar", "lab")
 _ADAPTER = {"base", "os", "cron", "authority", "group", "http", "coordinator"}
 _DESK = {"base", "os", "authority", "http", "config", "exec", "status"}
 ALLOWED = {
-    "sidecar/base": set(),
-    "sidecar/os": {"base"},
-    "sidecar/yaml": {"base"},
-    "sidecar/cron": {"base"},
-    "sidecar/status": {"base", "authority", "http"},
-    "sidecar/http": {"base", "os"},
-    "sidecar/authority": {"base"},
-    "sidecar/group": {"base", "cron", "authority"},
-    "sidecar/work": {"base", "authority", "group", "status"},
-    "sidecar/coordinator": {"base", "authority", "group", "os"},
-    "sidecar/access": {"base", "os", "yaml", "http"},
-    "sidecar/kube": _ADAPTER | {"access", "status"},
+    "sidecar/support/base": set(),
+    "sidecar/support/os": {"base"},
+    "sidecar/support/yaml": {"base"},
+    "sidecar/support/cron": {"base"},
+    "sidecar/core/status": {"base", "authority", "http"},
+    "sidecar/support/http": {"base", "os"},
+    "sidecar/core/authority": {"base"},
+    "sidecar/core/group": {"base", "cron", "authority"},
+    "sidecar/core/work": {"base", "authority", "group", "status"},
+    "sidecar/daemon/coordinator": {"base", "authority", "group", "os"},
+    "sidecar/kubernetes/access": {"base", "os", "yaml", "http"},
+    "sidecar/kubernetes/kube": _ADAPTER | {"access", "status"},
     # It is above kube, whose codec and connection it needs for the attempts on a Lease.
-    "sidecar/report": _ADAPTER | {"access", "status", "kube"},
-    "sidecar/server": _ADAPTER | {"status", "work"},
-    "sidecar/telemetry": _ADAPTER | {"status"},
+    "sidecar/daemon/report": _ADAPTER | {"access", "status", "kube"},
+    "sidecar/daemon/server": _ADAPTER | {"status", "work"},
+    "sidecar/daemon/telemetry": _ADAPTER | {"status"},
     "sidecar/config": {"base", "cron", "os", "yaml", "authority", "group", "http"},
-    "sidecar/workload": {"base", "cron", "yaml", "authority", "config"},
-    "sidecar/inject": {"base", "yaml", "config", "workload"},
+    "sidecar/manifests/workload": {"base", "cron", "yaml", "authority", "config"},
+    "sidecar/manifests/inject": {"base", "yaml", "config", "workload"},
     "sidecar/exec": {"base", "cron", "authority", "os", "http", "status", "work", "config"},
-    "sidecar/check": {"base", "yaml", "authority", "http", "config", "workload", "inject"},
-    "sidecar/fence": {"base", "os", "config", "exec"},
-    "sidecar/probe": {"base", "os", "http", "config", "exec"},
+    "sidecar/manifests/check": {"base", "yaml", "authority", "http", "config", "workload", "inject"},
+    "sidecar/exec/fence": {"base", "os", "config", "exec"},
+    "sidecar/exec/probe": {"base", "os", "http", "config", "exec"},
     # The composition root of the sidecar.
     "sidecar/daemon": _ADAPTER
     | {"access", "kube", "report", "server", "status", "telemetry", "config", "exec"},
@@ -86,13 +86,13 @@ def direction(root):
 def kernel_independence(root):
     """The kernel, and the value types that it shares, include nothing else of the core."""
     values = "authority_options canary control_input input output reasons run_id".split()
-    kernel = ("sidecar/authority/kernel/", *(f"sidecar/authority/{name}.h" for name in values))
+    kernel = ("sidecar/core/authority/kernel/", *(f"sidecar/core/authority/{name}.h" for name in values))
     return [
         f"{path}:{number}: the kernel must not depend on {name}"
         for path in tree.files(root, ".h", ".cc", under=PRODUCT)
         if str(path).startswith(kernel)
         for number, quote, name in included(root, path)
-        if quote == '"' and not name.startswith(("sidecar/base/", *kernel))
+        if quote == '"' and not name.startswith(("sidecar/support/base/", *kernel))
     ]
 
 

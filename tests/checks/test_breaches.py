@@ -33,72 +33,72 @@ BREACHES = [
     ),
     (
         includes.direction,
-        "sidecar/authority/a.cc",
-        '#include "sidecar/base/b.h"\n',
-        '#include "sidecar/kube/k.h"\n',
+        "sidecar/core/authority/a.cc",
+        '#include "sidecar/support/base/b.h"\n',
+        '#include "sidecar/kubernetes/kube/k.h"\n',
     ),
     (
         includes.direction,
-        "sidecar/kube/a.cc",
-        '#include "sidecar/coordinator/b.h"\n',
-        '#include "sidecar/server/k.h"\n',
+        "sidecar/kubernetes/kube/a.cc",
+        '#include "sidecar/daemon/coordinator/b.h"\n',
+        '#include "sidecar/daemon/server/k.h"\n',
     ),
     (
         includes.direction,
-        "sidecar/authority/a.cc",
-        '#include "sidecar/authority/b.h"\n',
-        '#include "sidecar/os/clock.h"\n',
+        "sidecar/core/authority/a.cc",
+        '#include "sidecar/core/authority/b.h"\n',
+        '#include "sidecar/support/os/clock.h"\n',
     ),
     (
         includes.direction,
         "sidecar/daemon/a.cc",
-        '#include "sidecar/server/b.h"\n',
+        '#include "sidecar/daemon/server/b.h"\n',
         '#include "lab/server/b.h"\n',
     ),
     (
         includes.direction,
-        "sidecar/server/a.cc",
-        '#include "sidecar/server/b.h"\n',
+        "sidecar/daemon/server/a.cc",
+        '#include "sidecar/daemon/server/b.h"\n',
         '#include "b.h"\n',
     ),
     (
         includes.direction,
-        "sidecar/base/a.cc",
+        "sidecar/support/base/a.cc",
         "#include <string>\n",
         '#include "sidecar/extra/b.h"\n',
     ),
     (
         collisions.namespaces,
-        "sidecar/kube/a.h",
+        "sidecar/kubernetes/kube/a.h",
         "namespace tenure::kube {\n",
         "namespace tenure {\n",
     ),
     (
         collisions.namespaces,
-        "sidecar/base/a.h",
+        "sidecar/support/base/a.h",
         "namespace tenure {\nnamespace {\n",
         "namespace tenure::base {\n",
     ),
     (
         group_layers.upward_includes,
-        "sidecar/group/ownership/a.cc",
-        '#include "sidecar/group/view.h"\n',
-        '#include "sidecar/group/locks/holds.h"\n',
+        "sidecar/core/group/ownership/a.cc",
+        '#include "sidecar/core/group/view.h"\n',
+        '#include "sidecar/core/group/locks/holds.h"\n',
     ),
     (
         sources.not_built,
-        "sidecar/base/CMakeLists.txt",
+        "sidecar/support/base/CMakeLists.txt",
         "tenure_library(base SOURCES built.cc)\n",
         "tenure_library(base SOURCES rebuilt.cc)  # built.cc\n",
     ),
     (
         collisions.names_that_meet,
-        "sidecar/base/a.cc",
+        "sidecar/support/base/a.cc",
         "namespace {\nint Two(int a) {\n}\n}  // namespace\n",
         "namespace {\nint One(int a) {\n}\n}  // namespace\n",
     ),
-    (sources.too_long, "sidecar/base/a.h", "\n" * 150, "\n" * 151),
-    (sources.too_long, "sidecar/base/a.h", "  // why\n" * 151, "int a;  // why\n" * 151),
+    (sources.too_long, "sidecar/support/base/a.h", "\n" * 150, "\n" * 151),
+    (sources.too_long, "sidecar/support/base/a.h", "  // why\n" * 151, "int a;  // why\n" * 151),
     (
         includes.runs_stay_private,
         "sidecar/cli/a.cc",
@@ -107,11 +107,11 @@ BREACHES = [
     ),
     (
         includes.kernel_independence,
-        "sidecar/authority/kernel/a.cc",
-        '#include "sidecar/authority/output.h"\n',
-        '#include "sidecar/authority/policy/demand.h"\n',
+        "sidecar/core/authority/kernel/a.cc",
+        '#include "sidecar/core/authority/output.h"\n',
+        '#include "sidecar/core/authority/policy/demand.h"\n',
     ),
-    (sources.too_long, "sidecar/base/a.cc", "\n" * 600, "\n" * 601),
+    (sources.too_long, "sidecar/support/base/a.cc", "\n" * 600, "\n" * 601),
     (sources.too_long, "tests/unit/a_test.cc", "\n" * 400, "\n" * 401),
     (
         words.machine_paths,
@@ -123,13 +123,13 @@ BREACHES = [
     (words.registry_hosts, "a.sh", "apt-get install x\n", "get deb.deb" "ian.org\n"),
     (
         words.clock_reads,
-        "sidecar/kube/a.cc",
+        "sidecar/kubernetes/kube/a.cc",
         "time_point last_time(now);\n",
         "auto t = std::chrono::steady_clock::now();\n",
     ),
-    (words.clock_reads, "sidecar/kube/a.cc", "time_(0);\n", "time(nullptr);\n"),
-    (words.unlimited_json, "sidecar/kube/a.cc", "ParseJson(a);\n", "json::parse(a);\n"),
-    (words.sleeps, "sidecar/kube/a.cc", "Oversleep(3);\n", "sleep(3);\n"),
+    (words.clock_reads, "sidecar/kubernetes/kube/a.cc", "time_(0);\n", "time(nullptr);\n"),
+    (words.unlimited_json, "sidecar/kubernetes/kube/a.cc", "ParseJson(a);\n", "json::parse(a);\n"),
+    (words.sleeps, "sidecar/kubernetes/kube/a.cc", "Oversleep(3);\n", "sleep(3);\n"),
     (words.left_for_later, "sidecar/a.h", "// done\n", "// TO" "DO: more\n"),
     (
         documents.unknown_commands,
@@ -161,9 +161,9 @@ BREACHES = [
 
 def small_tree(root):
     write(root, "Makefile", "run: build\nbuild:\n")
-    write(root, "sidecar/base/built.cc", "namespace {\nconst int One = 1;\n}\n")
+    write(root, "sidecar/support/base/built.cc", "namespace {\nconst int One = 1;\n}\n")
     write(root, "tests/golden/a_story_told.txt", "")
-    write(root, "sidecar/base/CMakeLists.txt", "tenure_library(base built.cc)\n")
+    write(root, "sidecar/support/base/CMakeLists.txt", "tenure_library(base built.cc)\n")
     for name in (*documents.REQUIRED, "docs/README.md"):
         write(root, name, "")
 
@@ -205,31 +205,31 @@ def test_a_circular_import_is_reported(tmp_path, back):
 
 
 def test_a_vague_name_is_reported(tmp_path):
-    write(tmp_path, "sidecar/base/time_utils.cc", "")
+    write(tmp_path, "sidecar/support/base/time_utils.cc", "")
     assert len(sources.vague_names(tmp_path)) == 1
 
 
 def test_another_librarys_header_stays_in_its_folder(tmp_path):
     private = "// Private to this folder.\n#include <boost/asio.hpp>\n"
-    write(tmp_path, "sidecar/kube/connection.h", private)
-    write(tmp_path, "sidecar/kube/a.cc", '#include "sidecar/kube/connection.h"\n')
+    write(tmp_path, "sidecar/kubernetes/kube/connection.h", private)
+    write(tmp_path, "sidecar/kubernetes/kube/a.cc", '#include "sidecar/kubernetes/kube/connection.h"\n')
     assert includes.external_headers(tmp_path) == []
 
-    write(tmp_path, "sidecar/cli/b.cc", '#include "sidecar/kube/connection.h"\n')
+    write(tmp_path, "sidecar/cli/b.cc", '#include "sidecar/kubernetes/kube/connection.h"\n')
     assert len(includes.external_headers(tmp_path)) == 1
 
 
 def test_another_librarys_header_is_seen_through_a_second_one(tmp_path):
     private = "// Private to this folder.\n#include <boost/asio.hpp>\n"
-    write(tmp_path, "sidecar/kube/connection.h", private)
-    outer = '// Private to this folder.\n#include "sidecar/kube/connection.h"\n'
-    write(tmp_path, "sidecar/kube/outer.h", outer)
-    write(tmp_path, "sidecar/cli/b.cc", '#include "sidecar/kube/outer.h"\n')
+    write(tmp_path, "sidecar/kubernetes/kube/connection.h", private)
+    outer = '// Private to this folder.\n#include "sidecar/kubernetes/kube/connection.h"\n'
+    write(tmp_path, "sidecar/kubernetes/kube/outer.h", outer)
+    write(tmp_path, "sidecar/cli/b.cc", '#include "sidecar/kubernetes/kube/outer.h"\n')
     assert len(includes.external_headers(tmp_path)) == 1
 
 
 def test_a_private_header_says_so(tmp_path):
-    write(tmp_path, "sidecar/kube/connection.h", "#include <boost/asio.hpp>\n")
+    write(tmp_path, "sidecar/kubernetes/kube/connection.h", "#include <boost/asio.hpp>\n")
     assert len(includes.external_headers(tmp_path)) == 1
 
 

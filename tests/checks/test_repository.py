@@ -58,9 +58,9 @@ def test_the_repository_has_no(rule):
     assert not problems, "\n" + "\n".join(problems)
 
 
-@pytest.mark.parametrize("folder", ["base", "authority", "group", "work"])
+@pytest.mark.parametrize("folder", ["support/base", "core/authority", "core/group", "core/work"])
 def test_the_core_is_pure_by_its_symbols(folder):
-    archive = BUILD / "sidecar" / folder / f"libtenure_{folder}.a"
+    archive = BUILD / "sidecar" / folder / f"libtenure_{folder.partition('/')[2]}.a"
     assert archive.exists(), f"{archive} is not built: run `make build`"
     assert list(purity.undefined(archive)), "nm shows no symbols"
     problems = purity.impurities(archive)

@@ -1,5 +1,5 @@
 """What must not stand in the tree: a machine's paths, a registry's host, a
-clock read outside sidecar/os, a sleep, work left for later."""
+clock read outside sidecar/support/os, a sleep, work left for later."""
 
 import re
 
@@ -56,13 +56,13 @@ def registry_hosts(root):
 
 def clock_reads(root):
     return _grep(
-        root, CLOCK, "a clock read outside sidecar/os", (".h", ".cc"),
-        under=("sidecar", "lab"), skip=lambda path: path.parts[1] == "os",
+        root, CLOCK, "a clock read outside sidecar/support/os", (".h", ".cc"),
+        under=("sidecar", "lab"), skip=lambda path: path.parts[1:3] == ("support", "os"),
     )
 
 
 def unlimited_json(root):
-    allowed = ("sidecar/http/json.cc",)
+    allowed = ("sidecar/support/http/json.cc",)
     return _grep(
         root, re.compile(r"[jJ]son::parse\b"), "JSON parsed without http::ParseJson",
         (".h", ".cc"), under=("sidecar", "lab"), skip=lambda path: str(path) in allowed,

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/canary.h"
+#include "sidecar/core/authority/canary.h"
 #include "tests/exhaustive/search.h"
 
 namespace tenure::exhaustive {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "sidecar/authority/kernel/silence.h"
-#include "sidecar/authority/kernel/timing.h"
-#include "sidecar/base/check.h"
+#include "sidecar/core/authority/kernel/silence.h"
+#include "sidecar/core/authority/kernel/timing.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure {
 namespace {

@@ -11,7 +11,7 @@
 
 #include <string>
 
-#include "sidecar/authority/kernel/lease_kernel.h"
+#include "sidecar/core/authority/kernel/lease_kernel.h"
 #include "tests/exhaustive/state_hash.h"
 
 namespace tenure {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/authority/output.h"
+#include "sidecar/core/authority/output.h"
 
 namespace tenure::exhaustive {
 

@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::exhaustive {
 namespace {

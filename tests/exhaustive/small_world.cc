@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/check.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::exhaustive {
 namespace {

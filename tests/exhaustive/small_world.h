@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/kernel/lease_kernel.h"
-#include "sidecar/base/deadline.h"
+#include "sidecar/core/authority/kernel/lease_kernel.h"
+#include "sidecar/support/base/deadline.h"
 #include "tests/exhaustive/moves.h"
 #include "tests/exhaustive/rules.h"
 #include "tests/exhaustive/state_hash.h"

@@ -1,7 +1,7 @@
 // What each move does.
 #include <utility>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 #include "tests/exhaustive/small_world.h"
 
 namespace tenure::exhaustive {

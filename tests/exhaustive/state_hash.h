@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exhaustive {
 

@@ -21,16 +21,17 @@ foreach(_library base os yaml cron authority group status config workload inject
   list(APPEND _subjects ${_sources})
 endforeach()
 set(_more
-  access/credential_text.cc access/kubeconfig.cc access/status_message.cc
-  access/yaml_values.cc kube/socks_handshake.cc
-  check/workload.cc http/json.cc kube/lease_codec.cc kube/watch_decoder.cc
-  probe/grpc_health.cc probe/probe_check.cc
-  http/accept_header.cc server/documents.cc http/message.cc
-  http/query.cc http/request_parser.cc http/request_target.cc
-  exec/group/grant_response.cc exec/process/run_outcome.cc
-  check/json_path.cc check/obstacle.cc check/pod_trial.cc check/shared_settings.cc
-  kube/attempts_codec.cc kube/group_codec.cc kube/job_codec.cc server/grant_parameters.cc
-  server/route_parameters.cc server/route_table.cc server/routes.cc fence/postgres_options.cc)
+  daemon/server/documents.cc daemon/server/grant_parameters.cc daemon/server/route_parameters.cc
+  daemon/server/route_table.cc daemon/server/routes.cc exec/fence/postgres_options.cc
+  exec/group/grant_response.cc exec/probe/grpc_health.cc exec/probe/probe_check.cc
+  exec/process/run_outcome.cc kubernetes/access/credential_text.cc kubernetes/access/kubeconfig.cc
+  kubernetes/access/status_message.cc kubernetes/access/yaml_values.cc
+  kubernetes/kube/attempts_codec.cc kubernetes/kube/group_codec.cc kubernetes/kube/job_codec.cc
+  kubernetes/kube/lease_codec.cc kubernetes/kube/socks_handshake.cc kubernetes/kube/watch_decoder.cc
+  manifests/check/json_path.cc manifests/check/obstacle.cc manifests/check/pod_trial.cc
+  manifests/check/shared_settings.cc manifests/check/workload.cc support/http/accept_header.cc
+  support/http/json.cc support/http/message.cc support/http/query.cc support/http/request_parser.cc
+  support/http/request_target.cc)
 list(TRANSFORM _more PREPEND "${PROJECT_SOURCE_DIR}/sidecar/")
 add_library(tenure_fuzz STATIC EXCLUDE_FROM_ALL ${_subjects} ${_more} ${_targets})
 target_link_libraries(tenure_fuzz PUBLIC tenure::flags

@@ -2,7 +2,7 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/status/attempts.h"
+#include "sidecar/core/status/attempts.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "sidecar/authority/kernel/generation.h"
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/kernel/generation.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/fuzz/expect.h"
 #include "tests/passing_time.h"
 

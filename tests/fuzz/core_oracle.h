@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/lease_authority.h"
+#include "sidecar/core/authority/lease_authority.h"
 
 namespace tenure::fuzz {
 

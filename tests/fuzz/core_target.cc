@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/kernel/generation.h"
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/kernel/generation.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/fuzz/bytes.h"
 #include "tests/fuzz/core_oracle.h"
 #include "tests/fuzz/expect.h"

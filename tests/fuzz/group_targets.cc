@@ -1,11 +1,11 @@
 // The Leases of a group, and the parameters of the grant routes.
 #include <string_view>
 
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/options.h"
-#include "sidecar/group/runs/run_eviction.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/server/grant_parameters.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/core/group/options.h"
+#include "sidecar/core/group/runs/run_eviction.h"
+#include "sidecar/daemon/server/grant_parameters.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

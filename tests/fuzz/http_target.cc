@@ -2,10 +2,10 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/kernel/generation.h"
-#include "sidecar/http/message.h"
-#include "sidecar/http/request_parser.h"
-#include "sidecar/server/routes.h"
+#include "sidecar/core/authority/kernel/generation.h"
+#include "sidecar/daemon/server/routes.h"
+#include "sidecar/support/http/message.h"
+#include "sidecar/support/http/request_parser.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

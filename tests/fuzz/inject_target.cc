@@ -3,11 +3,11 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/text.h"
-#include "sidecar/inject/inject.h"
-#include "sidecar/yaml/parse.h"
-#include "sidecar/yaml/unicode.h"
-#include "sidecar/yaml/write.h"
+#include "sidecar/manifests/inject/inject.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/yaml/parse.h"
+#include "sidecar/support/yaml/unicode.h"
+#include "sidecar/support/yaml/write.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

@@ -6,12 +6,12 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/cron/schedule.h"
-#include "sidecar/group/job_record.h"
-#include "sidecar/kube/job_codec.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/kubernetes/kube/job_codec.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/schedule.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

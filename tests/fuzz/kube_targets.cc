@@ -3,12 +3,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/access/status_message.h"
-#include "sidecar/authority/first_format.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/kube/lease_codec.h"
-#include "sidecar/kube/socks_handshake.h"
-#include "sidecar/kube/watch_decoder.h"
+#include "sidecar/core/authority/first_format.h"
+#include "sidecar/kubernetes/access/status_message.h"
+#include "sidecar/kubernetes/kube/lease_codec.h"
+#include "sidecar/kubernetes/kube/socks_handshake.h"
+#include "sidecar/kubernetes/kube/watch_decoder.h"
+#include "sidecar/support/base/rfc3339.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

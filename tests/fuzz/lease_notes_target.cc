@@ -2,9 +2,9 @@
 // silence.
 #include <string_view>
 
-#include "sidecar/authority/kernel/silence.h"
-#include "sidecar/authority/policy/lease_queue.h"
-#include "sidecar/authority/policy/revisions_text.h"
+#include "sidecar/core/authority/kernel/silence.h"
+#include "sidecar/core/authority/policy/lease_queue.h"
+#include "sidecar/core/authority/policy/revisions_text.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

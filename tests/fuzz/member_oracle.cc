@@ -5,7 +5,7 @@
 #include <ranges>
 #include <variant>
 
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 #include "tests/fuzz/expect.h"
 
 namespace tenure::fuzz {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/group/member.h"
+#include "sidecar/core/group/member.h"
 
 namespace tenure::fuzz {
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 #include "tests/fuzz/bytes.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/member_oracle.h"

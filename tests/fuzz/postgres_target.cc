@@ -3,8 +3,8 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/text.h"
-#include "sidecar/fence/postgres_options.h"
+#include "sidecar/exec/fence/postgres_options.h"
+#include "sidecar/support/base/text.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

@@ -4,10 +4,10 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/text.h"
-#include "sidecar/probe/grpc_health.h"
-#include "sidecar/probe/probe_check.h"
+#include "sidecar/exec/probe/grpc_health.h"
+#include "sidecar/exec/probe/probe_check.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/text.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

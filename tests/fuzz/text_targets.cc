@@ -4,12 +4,12 @@
 
 #include <string>
 
-#include "sidecar/access/kubeconfig.h"
-#include "sidecar/base/duration_text.h"
 #include "sidecar/config/config_file.h"
 #include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/exec/process/enclosing.h"
+#include "sidecar/kubernetes/access/kubeconfig.h"
+#include "sidecar/support/base/duration_text.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

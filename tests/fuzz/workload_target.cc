@@ -3,9 +3,9 @@
 #include <optional>
 #include <string_view>
 
-#include "sidecar/check/workload.h"
 #include "sidecar/config/lease_name.h"
-#include "sidecar/http/json.h"
+#include "sidecar/manifests/check/workload.h"
+#include "sidecar/support/http/json.h"
 #include "tests/fuzz/expect.h"
 #include "tests/fuzz/targets.h"
 

@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 
 namespace tenure::golden {
 namespace {

@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/lease_authority.h"
+#include "sidecar/core/authority/lease_authority.h"
 #include "tests/sim/api_server_model.h"
 
 namespace tenure::golden {

@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/golden/stage.h"
 
 namespace tenure::golden {

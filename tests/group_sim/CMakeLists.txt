@@ -3,7 +3,7 @@
 get_target_property(_group tenure_group TENURE_SOURCES)
 add_library(tenure_group_sim STATIC)
 tenure_sources(tenure_group_sim ${_group}
-  "${PROJECT_SOURCE_DIR}/sidecar/coordinator/member_store.cc")
+  "${PROJECT_SOURCE_DIR}/sidecar/daemon/coordinator/member_store.cc")
 tenure_sources(tenure_group_sim applications.cc checker.cc conditions.cc link.cc random_run.cc
   output_digest.cc scheduled_replica.cc server.cc sidecar.cc world.cc ../sim/node_clock.cc)
 tenure_sources(tenure_group_sim worker_pod.cc

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "sidecar/group/earlier_runs.h"
+#include "sidecar/core/group/earlier_runs.h"
 
 namespace tenure::group_sim {
 namespace {

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/group/calls.h"
+#include "sidecar/core/group/calls.h"
 #include "tests/group_sim/server.h"
 #include "tests/sim/conditions.h"
 #include "tests/sim/node_clock.h"

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
-#include "sidecar/base/check.h"
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/runs/run_eviction.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/core/group/runs/run_eviction.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::group_sim {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/group/canary.h"
+#include "sidecar/core/group/canary.h"
 #include "tests/group_sim/scene.h"
 
 namespace tenure::group_sim {

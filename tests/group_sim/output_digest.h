@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-#include "sidecar/group/member.h"
+#include "sidecar/core/group/member.h"
 
 namespace tenure::group_sim {
 

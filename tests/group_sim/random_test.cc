@@ -12,7 +12,7 @@
 #include <map>
 #include <string>
 
-#include "sidecar/group/canary.h"
+#include "sidecar/core/group/canary.h"
 #include "tests/group_sim/golden_digests.h"
 #include "tests/group_sim/random_run.h"
 #include "tests/sim/conditions.h"

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/group/canary.h"
+#include "sidecar/core/group/canary.h"
 #include "tests/group_sim/conditions.h"
 #include "tests/group_sim/golden_digests.h"
 #include "tests/group_sim/random_run.h"

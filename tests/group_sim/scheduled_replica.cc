@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "sidecar/base/rfc3339.h"
+#include "sidecar/support/base/rfc3339.h"
 
 namespace tenure::group_sim {
 namespace {

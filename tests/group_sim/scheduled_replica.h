@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cron/job_spec.h"
+#include "sidecar/support/cron/job_spec.h"
 #include "tests/group_sim/world.h"
 
 namespace tenure::group_sim {

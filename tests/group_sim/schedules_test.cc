@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/group/jobs/job_verdict.h"
+#include "sidecar/core/group/jobs/job_verdict.h"
 #include "tests/group_sim/conditions.h"
 #include "tests/group_sim/scene.h"
 #include "tests/group_sim/scheduled_replica.h"

@@ -13,7 +13,7 @@
 #include <map>
 #include <string>
 
-#include "sidecar/group/api.h"
+#include "sidecar/core/group/api.h"
 #include "tests/group_sim/thread.h"
 #include "tests/sim/api_server_model.h"
 

@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/coordinator/driver.h"
-#include "sidecar/coordinator/member_store.h"
-#include "sidecar/group/member.h"
+#include "sidecar/core/group/member.h"
+#include "sidecar/daemon/coordinator/driver.h"
+#include "sidecar/daemon/coordinator/member_store.h"
 #include "tests/group_sim/link.h"
 #include "tests/sim/node_clock.h"
 

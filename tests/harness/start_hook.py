@@ -4,7 +4,7 @@ import pathlib
 
 import yaml
 
-PARTS = pathlib.Path(__file__).resolve().parents[2] / "sidecar/workload/pod_parts.yaml"
+PARTS = pathlib.Path(__file__).resolve().parents[2] / "sidecar/manifests/workload/pod_parts.yaml"
 
 
 def hook_arguments(port):

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/cron/schedule.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/schedule.h"
 
 namespace {
 

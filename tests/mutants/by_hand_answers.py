@@ -1,9 +1,9 @@
 """Mutants by hand (by_hand.py): what becomes of answers and terms."""
 
-AUTHORITY = "sidecar/authority/lease_authority.cc"
-KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
-PACER = "sidecar/authority/policy/pacer.cc"
-TURNS = "sidecar/authority/policy/turns.cc"
+AUTHORITY = "sidecar/core/authority/lease_authority.cc"
+KERNEL = "sidecar/core/authority/kernel/lease_kernel.cc"
+PACER = "sidecar/core/authority/policy/pacer.cc"
+TURNS = "sidecar/core/authority/policy/turns.cc"
 
 MUTANTS = {
     "a-term-counts-from-the-answer": (

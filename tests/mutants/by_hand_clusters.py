@@ -1,12 +1,12 @@
 """Mutants by hand (by_hand.py): what differs from cluster to cluster: other
 programs' releases, slow writes, mute watches, large resource versions."""
 
-GENERATION = "sidecar/authority/kernel/generation.cc"
-LEASE_RECORD = "sidecar/authority/kernel/lease_record.cc"
-OBSERVATION = "sidecar/authority/kernel/observation.cc"
-WATCH_HEALTH = "sidecar/authority/policy/watch_health.cc"
-KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
-PACER = "sidecar/authority/policy/pacer.cc"
+GENERATION = "sidecar/core/authority/kernel/generation.cc"
+LEASE_RECORD = "sidecar/core/authority/kernel/lease_record.cc"
+OBSERVATION = "sidecar/core/authority/kernel/observation.cc"
+WATCH_HEALTH = "sidecar/core/authority/policy/watch_health.cc"
+KERNEL = "sidecar/core/authority/kernel/lease_kernel.cc"
+PACER = "sidecar/core/authority/policy/pacer.cc"
 
 MUTANTS = {
     "any-release-form-is-believed": (

@@ -1,7 +1,7 @@
 """Mutants by hand (by_hand.py): the driver and the loop around the core."""
 
-DRIVER = "sidecar/coordinator/driver.cc"
-LOOP = "sidecar/coordinator/loop.cc"
+DRIVER = "sidecar/daemon/coordinator/driver.cc"
+LOOP = "sidecar/daemon/coordinator/loop.cc"
 
 MUTANTS = {
     "the-request-leaves-before-the-end-is-published": (

@@ -1,10 +1,10 @@
 """Handwritten mutants (by_hand.py) of the grant routes: terms, runs, locks and shards."""
 
-EXCHANGE = "sidecar/server/grant_exchange.cc"
-GROUP = "sidecar/server/group_grants.cc"
-ATTEMPT = "sidecar/work/attempt.cc"
-CLIENT = "sidecar/work/client_grant.cc"
-RULES = "sidecar/work/run_rules.cc"
+EXCHANGE = "sidecar/daemon/server/grant_exchange.cc"
+GROUP = "sidecar/daemon/server/group_grants.cc"
+ATTEMPT = "sidecar/core/work/attempt.cc"
+CLIENT = "sidecar/core/work/client_grant.cc"
+RULES = "sidecar/core/work/run_rules.cc"
 
 MUTANTS: dict[str, tuple[str, str, str]] = {
     "a-grant-is-sent-after-its-validity": (

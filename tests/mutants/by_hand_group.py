@@ -1,14 +1,14 @@
 """Handwritten mutants (by_hand.py) of the group member, named after the rule they break."""
 
-EXPIRY = "sidecar/group/ownership/expiry.cc"
-GRANT = "sidecar/group/grants/grant.cc"
-MEMBER = "sidecar/group/member.cc"
-OWNERSHIP = "sidecar/group/ownership/ownership.cc"
-RECORDS = "sidecar/group/records.cc"
-RUNS = "sidecar/group/runs/runs.cc"
-SHARDS = "sidecar/group/shards/shards.cc"
-VIEW = "sidecar/group/view.cc"
-WORKER = "sidecar/group/shards/shard_grants.cc"
+EXPIRY = "sidecar/core/group/ownership/expiry.cc"
+GRANT = "sidecar/core/group/grants/grant.cc"
+MEMBER = "sidecar/core/group/member.cc"
+OWNERSHIP = "sidecar/core/group/ownership/ownership.cc"
+RECORDS = "sidecar/core/group/records.cc"
+RUNS = "sidecar/core/group/runs/runs.cc"
+SHARDS = "sidecar/core/group/shards/shards.cc"
+VIEW = "sidecar/core/group/view.cc"
+WORKER = "sidecar/core/group/shards/shard_grants.cc"
 
 MUTANTS: dict[str, tuple[str, str, str]] = {
     "s14-a-later-term-revives-a-grant": (

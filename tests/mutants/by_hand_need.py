@@ -1,13 +1,13 @@
 """Mutants by hand (by_hand.py): who needs the lease, and who still relies on
 having been told that it is held."""
 
-NEED = "sidecar/authority/kernel/promised_validity.cc"
-DEMAND = "sidecar/authority/policy/demand.cc"
-BOARD = "sidecar/coordinator/snapshot_board.cc"
-DRIVER = "sidecar/coordinator/driver.cc"
-KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
-AUTHORITY = "sidecar/authority/lease_authority.cc"
-TURNS = "sidecar/authority/policy/turns.cc"
+NEED = "sidecar/core/authority/kernel/promised_validity.cc"
+DEMAND = "sidecar/core/authority/policy/demand.cc"
+BOARD = "sidecar/daemon/coordinator/snapshot_board.cc"
+DRIVER = "sidecar/daemon/coordinator/driver.cc"
+KERNEL = "sidecar/core/authority/kernel/lease_kernel.cc"
+AUTHORITY = "sidecar/core/authority/lease_authority.cc"
+TURNS = "sidecar/core/authority/policy/turns.cc"
 
 MUTANTS = {
     "nobody-relies-on-an-answer": (

@@ -1,14 +1,14 @@
 """Mutants by hand (by_hand.py): what is seen of the Lease and asked by people,
 and what readers are told."""
 
-OBSERVATION = "sidecar/authority/kernel/observation.cc"
-LEASE_RECORD = "sidecar/authority/kernel/lease_record.cc"
-WORK_REGISTRY = "sidecar/authority/kernel/work_registry.cc"
-KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
-TURNS = "sidecar/authority/policy/turns.cc"
-SERVER_INPUTS = "sidecar/authority/server_inputs.cc"
-APPLICATION_INPUTS = "sidecar/authority/application_inputs.cc"
-CERTAINTY = "sidecar/authority/kernel/certainty.cc"
+OBSERVATION = "sidecar/core/authority/kernel/observation.cc"
+LEASE_RECORD = "sidecar/core/authority/kernel/lease_record.cc"
+WORK_REGISTRY = "sidecar/core/authority/kernel/work_registry.cc"
+KERNEL = "sidecar/core/authority/kernel/lease_kernel.cc"
+TURNS = "sidecar/core/authority/policy/turns.cc"
+SERVER_INPUTS = "sidecar/core/authority/server_inputs.cc"
+APPLICATION_INPUTS = "sidecar/core/authority/application_inputs.cc"
+CERTAINTY = "sidecar/core/authority/kernel/certainty.cc"
 
 MUTANTS = {
     "an-event-settles-an-acquisition": (

@@ -1,11 +1,11 @@
 """Mutants by hand (by_hand.py): what is written, and when."""
 
-GENERATION = "sidecar/authority/kernel/generation.cc"
-RENEWAL_SCHEDULE = "sidecar/authority/renewal_schedule.cc"
-KERNEL = "sidecar/authority/kernel/lease_kernel.cc"
-PACER = "sidecar/authority/policy/pacer.cc"
-POLICIES = "sidecar/authority/policy/policies.cc"
-TIMING = "sidecar/authority/kernel/timing.cc"
+GENERATION = "sidecar/core/authority/kernel/generation.cc"
+RENEWAL_SCHEDULE = "sidecar/core/authority/renewal_schedule.cc"
+KERNEL = "sidecar/core/authority/kernel/lease_kernel.cc"
+PACER = "sidecar/core/authority/policy/pacer.cc"
+POLICIES = "sidecar/core/authority/policy/policies.cc"
+TIMING = "sidecar/core/authority/kernel/timing.cc"
 
 MUTANTS = {
     "any-mark-acknowledges": (

@@ -37,15 +37,15 @@ import operators
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SOURCES = (
-    *sorted((ROOT / "sidecar/authority").rglob("*.cc")),
-    ROOT / "sidecar/coordinator/driver.cc",
+    *sorted((ROOT / "sidecar/core/authority").rglob("*.cc")),
+    ROOT / "sidecar/daemon/coordinator/driver.cc",
 )
 CORE = (
-    *sorted((ROOT / "sidecar/base").glob("*.cc")),
+    *sorted((ROOT / "sidecar/support/base").glob("*.cc")),
     *SOURCES,
-    ROOT / "sidecar/os/clock.cc",
-    ROOT / "sidecar/coordinator/loop.cc",  # by hand only
-    ROOT / "sidecar/coordinator/snapshot_board.cc",
+    ROOT / "sidecar/support/os/clock.cc",
+    ROOT / "sidecar/daemon/coordinator/loop.cc",  # by hand only
+    ROOT / "sidecar/daemon/coordinator/snapshot_board.cc",
     ROOT / "sidecar/exec/process/guard.cc",
 )
 MODEL = ("tests/sim/api_server_model.cc",)
@@ -61,12 +61,12 @@ CACHED = ["ccache"] * bool(shutil.which("ccache"))
 # Read once instead of by every mutant, whose compilation costs more than its
 # tests.
 HEADERS = (
-    *sorted((ROOT / "sidecar/authority").rglob("*.h")),
-    ROOT / "sidecar/base/check.h",
-    ROOT / "sidecar/coordinator/driver.h",
+    *sorted((ROOT / "sidecar/core/authority").rglob("*.h")),
+    ROOT / "sidecar/support/base/check.h",
+    ROOT / "sidecar/daemon/coordinator/driver.h",
 )
 STANDARD = ("algorithm", "charconv", "compare", "cstdio", "deque", "limits", "utility")
-CRON = "build/dev/sidecar/cron/libtenure_cron.a"  # CMake generates its time zones
+CRON = "build/dev/sidecar/support/cron/libtenure_cron.a"  # CMake generates its time zones
 LIBRARIES = [CRON, "-labsl_time_zone", "-lcrypto", "-lgmock", "-lgtest", "-lgtest_main", "-lpthread"]
 # More than this and the mutant hangs, which is noticed, too. Seconds of
 # processor time: how busy the machine is decides nothing.
@@ -142,22 +142,22 @@ GRANT_TESTS = (
 )
 SUBJECTS = {
     "core": Subject(
-        CORE, HEADERS, PROGRAMS, ("sidecar/work/*.cc",), by_rule=SOURCES, optimization="-O1"
+        CORE, HEADERS, PROGRAMS, ("sidecar/core/work/*.cc",), by_rule=SOURCES, optimization="-O1"
     ),
     "group": Subject(
-        paths("sidecar/group/**/*.cc"),
-        paths("sidecar/group/**/*.h"),
+        paths("sidecar/core/group/**/*.cc"),
+        paths("sidecar/core/group/**/*.h"),
         (Program("group", glob("tests/unit/group/*.cc")),),
-        support=("sidecar/base/*.cc", "sidecar/authority/**/*.cc"),
+        support=("sidecar/support/base/*.cc", "sidecar/core/authority/**/*.cc"),
     ),
     "grants": Subject(
-        paths("sidecar/server/*grant*.cc", "sidecar/work/*.cc"),
-        (*paths("sidecar/server/*grant*.h"), "nlohmann/json.hpp"),
+        paths("sidecar/daemon/server/*grant*.cc", "sidecar/core/work/*.cc"),
+        (*paths("sidecar/daemon/server/*grant*.h"), "nlohmann/json.hpp"),
         (Program("grants", GRANT_TESTS, timeout=LOOP_TIMEOUT),),
         support=(
-            "sidecar/base/*.cc", "sidecar/authority/**/*.cc", "sidecar/os/[!n]*.cc",
-            "sidecar/group/names.cc", "sidecar/http/*.cc", "sidecar/status/*.cc",
-            "sidecar/coordinator/snapshot_board.cc", "sidecar/server/*.cc",
+            "sidecar/support/base/*.cc", "sidecar/core/authority/**/*.cc", "sidecar/support/os/[!n]*.cc",
+            "sidecar/core/group/names.cc", "sidecar/support/http/*.cc", "sidecar/core/status/*.cc",
+            "sidecar/daemon/coordinator/snapshot_board.cc", "sidecar/daemon/server/*.cc",
         ),
     ),
 }

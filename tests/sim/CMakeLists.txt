@@ -8,8 +8,8 @@ get_target_property(_base tenure_base TENURE_SOURCES)
 get_target_property(_authority tenure_authority TENURE_SOURCES)
 get_target_property(_work tenure_work TENURE_SOURCES)
 set(_core ${_base} ${_authority} ${_work}
-  "${PROJECT_SOURCE_DIR}/sidecar/coordinator/driver.cc"
-  "${PROJECT_SOURCE_DIR}/sidecar/coordinator/snapshot_board.cc"
+  "${PROJECT_SOURCE_DIR}/sidecar/daemon/coordinator/driver.cc"
+  "${PROJECT_SOURCE_DIR}/sidecar/daemon/coordinator/snapshot_board.cc"
   "${PROJECT_SOURCE_DIR}/sidecar/exec/process/guard.cc")
 add_library(tenure_sim_core STATIC)
 tenure_sources(tenure_sim_core ${_core})
@@ -48,7 +48,7 @@ tenure_test(sim_test
   SOURCES sim_test.cc conditions_test.cc demand_test.cc foreign_elector_test.cc liveness_test.cc
           request_rate_test.cc scheduled_work_test.cc shutdown_test.cc silent_watch_test.cc slow_admission_test.cc
           tuning_test.cc versions_test.cc runs_test.cc turns_test.cc outage_test.cc polling_test.cc
-          asking_jobs_test.cc "${PROJECT_SOURCE_DIR}/sidecar/server/decision.cc"
+          asking_jobs_test.cc "${PROJECT_SOURCE_DIR}/sidecar/daemon/server/decision.cc"
   DEPS tenure_sim tenure_sim_core LABELS sim)
 set_tests_properties(sim_test PROPERTIES TIMEOUT 86400)
 tenure_link_first(sim_test tenure_sim tenure_sim_core tenure_sim_model)
@@ -58,8 +58,8 @@ tenure_sources(tenure_rollout_sim
   rollout/cluster.cc rollout/controller.cc rollout/history.cc rollout/pod.cc rollout/properties.cc
   rollout/program.cc rollout/sidecar.cc rollout/stage.cc rollout/twin.cc
   "${PROJECT_SOURCE_DIR}/sidecar/exec/lease/lease_trial.cc"
-  "${PROJECT_SOURCE_DIR}/sidecar/probe/probe_check.cc"
-  "${PROJECT_SOURCE_DIR}/sidecar/probe/probe_verdict.cc")
+  "${PROJECT_SOURCE_DIR}/sidecar/exec/probe/probe_check.cc"
+  "${PROJECT_SOURCE_DIR}/sidecar/exec/probe/probe_verdict.cc")
 target_link_libraries(tenure_rollout_sim PUBLIC tenure_sim tenure_sim_core)
 tenure_sim_optimized(tenure_rollout_sim)
 tenure_test(rollout_test

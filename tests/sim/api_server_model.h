@@ -20,9 +20,9 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/input.h"
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/authority/output.h"
+#include "sidecar/core/authority/input.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/authority/output.h"
 
 namespace tenure::sim {
 

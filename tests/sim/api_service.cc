@@ -15,7 +15,7 @@ Answer Error(ErrorCode code, const char* message,
 }
 
 // The client asks the server to give up before itself does: `timeout=` in
-// sidecar/kube/lease_request.cc.
+// sidecar/kubernetes/kube/lease_request.cc.
 Duration ServerPatience(Duration limit) { return limit - limit / 8; }
 
 }  // namespace

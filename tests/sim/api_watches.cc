@@ -11,7 +11,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// WatchTiming::silence in sidecar/kube/watch_stream.h.
+// WatchTiming::silence in sidecar/kubernetes/kube/watch_stream.h.
 constexpr Duration kWatchSilence = std::chrono::seconds(90);
 
 std::shared_ptr<const WatchEvent> Bare(WatchEvent::Kind kind) {

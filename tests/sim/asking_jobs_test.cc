@@ -7,7 +7,7 @@
 #include <deque>
 #include <optional>
 
-#include "sidecar/server/decision.h"
+#include "sidecar/daemon/server/decision.h"
 #include "tests/sim/calm_world.h"
 #include "tests/sim/checkers.h"
 

@@ -1,6 +1,6 @@
 // Caller is one `tenure exec`, or one request of a client, in a simulated pod.
-// It drives the production state machines of sidecar/work, and replaces only
-// their transport: it polls the pod's snapshot and delays each request.
+// It drives the production state machines of sidecar/core/work, and replaces
+// only their transport: it polls the pod's snapshot and delays each request.
 //
 // An exec outlives its sidecar, and then acts on the last snapshot that it saw.
 // A client's grant ends with the sidecar. Destroying a Caller is SIGKILL.
@@ -13,8 +13,8 @@
 #include <memory>
 #include <optional>
 
-#include "sidecar/work/attempt.h"
-#include "sidecar/work/client_grant.h"
+#include "sidecar/core/work/attempt.h"
+#include "sidecar/core/work/client_grant.h"
 #include "tests/sim/node.h"
 #include "tests/sim/scene.h"
 

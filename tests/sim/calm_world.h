@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/sim/fault_plan.h"
 #include "tests/sim/world.h"
 

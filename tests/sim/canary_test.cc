@@ -1,7 +1,7 @@
 // The simulation notices: each unsafe variant of the core is caught within a
 // thousand seeds, by a claim about the rule that it breaks. The line that is
 // printed says by which seed and which claim.
-#include "sidecar/authority/canary.h"
+#include "sidecar/core/authority/canary.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

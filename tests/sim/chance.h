@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::sim {
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::sim {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/check.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::sim {
 namespace {

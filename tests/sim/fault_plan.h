@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/lease_set.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/lease_set.h"
+#include "sidecar/support/base/instant.h"
 #include "tests/sim/chance.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/world_traits.h"

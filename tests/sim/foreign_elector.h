@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
 #include "tests/sim/api_service.h"
 #include "tests/sim/scene.h"
 

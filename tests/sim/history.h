@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/authority/output.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/authority_snapshot.h"
+#include "sidecar/core/authority/output.h"
 #include "tests/sim/conditions.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/fault_plan.h"

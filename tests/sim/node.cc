@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/kernel/silence.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/check.h"
+#include "sidecar/core/authority/kernel/silence.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::sim {
 namespace {

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/coordinator/driver.h"
+#include "sidecar/daemon/coordinator/driver.h"
 #include "tests/sim/api_service.h"
 #include "tests/sim/fault_plan.h"
 #include "tests/sim/ports.h"

@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 #include "tests/sim/event_queue.h"
 
 namespace tenure::sim {

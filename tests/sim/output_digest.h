@@ -11,8 +11,8 @@
 #include <type_traits>
 #include <vector>
 
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/authority/output.h"
+#include "sidecar/core/authority/authority_snapshot.h"
+#include "sidecar/core/authority/output.h"
 
 namespace tenure::sim {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 #include "tests/sim/node.h"
 
 namespace tenure::sim {

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/coordinator/lease_store.h"
-#include "sidecar/coordinator/lease_watch.h"
+#include "sidecar/daemon/coordinator/lease_store.h"
+#include "sidecar/daemon/coordinator/lease_watch.h"
 #include "tests/sim/api_service.h"
 
 namespace tenure::sim {

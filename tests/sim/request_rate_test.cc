@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/sim/checkers.h"
 
 namespace tenure::sim {

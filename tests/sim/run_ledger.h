@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/work/run_rules.h"
+#include "sidecar/core/work/run_rules.h"
 #include "tests/sim/event_queue.h"
 
 namespace tenure::sim {

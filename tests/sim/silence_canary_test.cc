@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/canary.h"
+#include "sidecar/core/authority/canary.h"
 #include "tests/sim/calm_world.h"
 #include "tests/sim/checkers.h"
 

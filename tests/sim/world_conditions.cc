@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/rfc3339.h"
+#include "sidecar/support/base/rfc3339.h"
 #include "tests/sim/world.h"
 
 namespace tenure::sim {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 #include "tests/sim/world.h"
 
 namespace tenure::sim {

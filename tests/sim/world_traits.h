@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
+#include "sidecar/core/authority/authority_options.h"
 #include "tests/sim/api_server_model.h"
 #include "tests/sim/event_queue.h"
 

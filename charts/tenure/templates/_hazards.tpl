@@ -1,4 +1,4 @@
-{{- /* How the policies report the hazards of sidecar/workload/hazard.cc. A row is
+{{- /* How the policies report the hazards of sidecar/manifests/workload/hazard.cc. A row is
 (list NAME CONDITION DETAIL...), all but the first in CEL. */ -}}
 
 {{- /* The message of a row, in CEL. */ -}}

@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/runs/job_summary.h"
-#include "sidecar/cron/job_spec.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/cron/job_spec.h"
 
 namespace tenure::cli {
 namespace {

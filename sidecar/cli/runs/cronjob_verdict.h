@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_summary.h"
-#include "sidecar/cron/schedule.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/cron/schedule.h"
 
 namespace tenure::cli {
 

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

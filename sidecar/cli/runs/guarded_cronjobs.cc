@@ -9,18 +9,18 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/check/workload.h"
 #include "sidecar/cli/runs/cronjob_verdict.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/managed_fields.h"
 #include "sidecar/cli/runs/pod_names.h"
-#include "sidecar/cron/schedule.h"
-#include "sidecar/group/jobs/job_rules.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/core/group/jobs/job_rules.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/manifests/check/workload.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/schedule.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

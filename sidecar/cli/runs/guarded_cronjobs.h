@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/cronjob_verdict.h"
 #include "sidecar/cli/runs/job_summary.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

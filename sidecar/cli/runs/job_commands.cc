@@ -3,16 +3,16 @@
 #include <cstdio>
 #include <expected>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/cron/schedule.h"
-#include "sidecar/group/job_record.h"
-#include "sidecar/group/jobs/job_edits.h"
-#include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/core/group/jobs/job_edits.h"
+#include "sidecar/core/group/jobs/job_rules.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/schedule.h"
 
 namespace tenure::cli {
 namespace {

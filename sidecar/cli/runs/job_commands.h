@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_store.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -5,19 +5,19 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/cron/schedule.h"
-#include "sidecar/group/api.h"
-#include "sidecar/group/jobs/job_rules.h"
-#include "sidecar/group/jobs/job_verdict.h"
-#include "sidecar/group/names.h"
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/core/group/jobs/job_rules.h"
+#include "sidecar/core/group/jobs/job_verdict.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/schedule.h"
 
 namespace tenure::cli {
 namespace {

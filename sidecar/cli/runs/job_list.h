@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
-#include "sidecar/group/job_record.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

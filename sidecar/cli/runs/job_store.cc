@@ -6,10 +6,10 @@
 
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lock_list.h"
-#include "sidecar/group/names.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/lease_request.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/lease_request.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

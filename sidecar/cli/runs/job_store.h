@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_list.h"
-#include "sidecar/group/api.h"
-#include "sidecar/group/job_record.h"
-#include "sidecar/kube/api_client.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/last_run.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/lease_list.h"
+#include "sidecar/core/authority/last_run.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

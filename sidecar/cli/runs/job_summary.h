@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/group/job_record.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

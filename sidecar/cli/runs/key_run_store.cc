@@ -9,18 +9,18 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/group/api.h"
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/key_runs.h"
-#include "sidecar/group/names.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/api_client.h"
-#include "sidecar/kube/attempts_codec.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/lease_request.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/core/group/key_runs.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/kubernetes/kube/attempts_codec.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/lease_request.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

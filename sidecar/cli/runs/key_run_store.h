@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/error.h"
 #include "sidecar/cli/runs/run_list.h"
-#include "sidecar/group/key_runs.h"
-#include "sidecar/kube/api_client.h"
+#include "sidecar/core/group/key_runs.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::cli {
 

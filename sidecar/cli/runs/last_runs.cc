@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "sidecar/cli/runs/public_keys.h"
-#include "sidecar/group/api.h"
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/job_record.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/core/group/job_record.h"
 
 namespace tenure::cli {
 namespace {

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/public_keys.h"
-#include "sidecar/group/key_runs.h"
+#include "sidecar/core/group/key_runs.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

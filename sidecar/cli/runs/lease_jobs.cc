@@ -11,9 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
@@ -22,17 +19,20 @@
 #include "sidecar/cli/runs/managed_fields.h"
 #include "sidecar/cli/runs/pod_names.h"
 #include "sidecar/cli/runs/run_list.h"
-#include "sidecar/cron/schedule.h"
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/job_record.h"
-#include "sidecar/group/jobs/job_rules.h"
-#include "sidecar/group/jobs/job_verdict.h"
-#include "sidecar/group/names.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/attempts_codec.h"
-#include "sidecar/kube/group_codec.h"
-#include "sidecar/kube/lease_codec.h"
-#include "sidecar/status/attempts.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/core/group/jobs/job_rules.h"
+#include "sidecar/core/group/jobs/job_verdict.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/core/status/attempts.h"
+#include "sidecar/kubernetes/kube/attempts_codec.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/lease_codec.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/cron/schedule.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 namespace {

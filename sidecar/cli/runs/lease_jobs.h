@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/group_listing.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/public_keys.h"
-#include "sidecar/group/key_runs.h"
-#include "sidecar/status/attempts.h"
+#include "sidecar/core/group/key_runs.h"
+#include "sidecar/core/status/attempts.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

@@ -5,9 +5,9 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::cli {
 

@@ -9,7 +9,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

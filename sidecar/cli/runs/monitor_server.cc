@@ -7,11 +7,11 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/base/text.h"
 #include "sidecar/cli/runs/overview_metrics.h"
-#include "sidecar/http/exchange.h"
-#include "sidecar/http/message.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/exchange.h"
+#include "sidecar/support/http/message.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

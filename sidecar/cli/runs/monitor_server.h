@@ -11,11 +11,11 @@
 #include <mutex>
 #include <string>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/http/listening_socket.h"
-#include "sidecar/http/server.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/listening_socket.h"
+#include "sidecar/support/http/server.h"
 
 namespace tenure::cli {
 

@@ -14,10 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/admin_client.h"
 #include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/monitor_server.h"
@@ -29,9 +25,13 @@
 #include "sidecar/config/lease_name.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/daemon/startup_memory.h"
-#include "sidecar/http/listening_socket.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/pause.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/listening_socket.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/pause.h"
 
 namespace tenure::cli {
 namespace {

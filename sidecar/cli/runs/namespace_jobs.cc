@@ -11,14 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
 #include "sidecar/cli/runs/guarded_cronjobs.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/lease_jobs.h"
 #include "sidecar/cli/runs/pod_names.h"
-#include "sidecar/group/names.h"
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/rfc3339.h"
 
 namespace tenure::cli {
 namespace {

@@ -7,10 +7,10 @@
 
 #include <string>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/guarded_cronjobs.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/lease_jobs.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

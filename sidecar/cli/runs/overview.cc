@@ -10,17 +10,17 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/runs/guarded_cronjobs.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/lease_jobs.h"
 #include "sidecar/cli/runs/namespace_jobs.h"
 #include "sidecar/cli/runs/public_keys.h"
-#include "sidecar/http/json.h"
-#include "sidecar/kube/api_client.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::cli {
 namespace {

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/namespace_jobs.h"
 #include "sidecar/cli/runs/public_keys.h"
-#include "sidecar/kube/api_client.h"
+#include "sidecar/kubernetes/kube/api_client.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

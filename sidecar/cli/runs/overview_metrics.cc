@@ -16,12 +16,12 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/overview_text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

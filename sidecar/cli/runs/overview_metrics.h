@@ -8,9 +8,9 @@
 #include <cstddef>
 #include <string>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/overview.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

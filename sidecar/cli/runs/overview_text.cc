@@ -13,15 +13,15 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
 #include "sidecar/cli/runs/job_summary.h"
 #include "sidecar/cli/runs/overview.h"
-#include "sidecar/group/job_record.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

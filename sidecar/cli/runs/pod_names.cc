@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/status/attempts.h"
+#include "sidecar/core/status/attempts.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

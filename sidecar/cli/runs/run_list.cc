@@ -8,14 +8,14 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
 #include "sidecar/cli/lease_list.h"
 #include "sidecar/cli/lock_list.h"
 #include "sidecar/cli/output_format.h"
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/kube/attempts_codec.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/kubernetes/kube/attempts_codec.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::cli {
 namespace {

@@ -8,14 +8,14 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/job_list.h"
-#include "sidecar/group/api.h"
-#include "sidecar/group/names.h"
-#include "sidecar/status/attempts.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/core/group/api.h"
+#include "sidecar/core/group/names.h"
+#include "sidecar/core/status/attempts.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 

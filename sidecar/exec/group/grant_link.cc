@@ -4,10 +4,10 @@
 #include <chrono>
 #include <cstddef>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
-#include "sidecar/os/container_init.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/container_init.h"
 
 namespace tenure::exec {
 namespace {

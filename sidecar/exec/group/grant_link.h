@@ -9,11 +9,11 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/group/schedule_outcome.h"
-#include "sidecar/http/client.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::exec {
 

@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/base/text.h"
-#include "sidecar/http/json.h"
-#include "sidecar/status/error_json.h"
+#include "sidecar/core/status/error_json.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::exec {
 namespace {

@@ -10,10 +10,10 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/worker_trial.h"
 #include "sidecar/exec/process/run_outcome.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/worker_trial.h"
 
 namespace tenure::exec {
 

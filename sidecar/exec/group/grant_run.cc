@@ -3,9 +3,9 @@
 #include <chrono>
 #include <utility>
 
-#include "sidecar/base/exit_code.h"
+#include "sidecar/core/status/lease_status.h"
 #include "sidecar/exec/process/guard.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::exec {
 namespace {

@@ -12,12 +12,12 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/deadline.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/supervisor.h"
+#include "sidecar/support/base/deadline.h"
 
 namespace tenure::exec {
 

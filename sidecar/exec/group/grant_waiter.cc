@@ -4,10 +4,10 @@
 #include <chrono>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/rfc3339.h"
 #include "sidecar/exec/process/run_outcome.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/rfc3339.h"
 
 namespace tenure::exec {
 namespace {

@@ -13,11 +13,11 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/process/wait_clock.h"
 #include "sidecar/exec/process/wait_options.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

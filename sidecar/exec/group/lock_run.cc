@@ -4,9 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_run.h"
 #include "sidecar/exec/group/grant_waiter.h"
@@ -15,6 +12,9 @@
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/supervisor.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::exec {
 namespace {

@@ -3,9 +3,9 @@
 #include <csignal>
 #include <utility>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/cron/job_spec.h"
 #include "sidecar/exec/process/command.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/cron/job_spec.h"
 
 namespace tenure::exec {
 namespace {

@@ -8,13 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/cron/job_spec.h"
-#include "sidecar/cron/schedule.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/group/grant_run.h"
@@ -23,7 +16,14 @@
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/supervisor.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/cron/job_spec.h"
+#include "sidecar/support/cron/schedule.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::exec {
 namespace {

@@ -14,13 +14,13 @@
 #include <system_error>
 #include <utility>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/exec/group/grant_run.h"
 #include "sidecar/exec/group/shard_results.h"
 #include "sidecar/exec/group/unlocker.h"
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/process_entry.h"
 #include "sidecar/exec/process/supervisor.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::exec {
 namespace {

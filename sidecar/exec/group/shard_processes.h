@@ -18,12 +18,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/process/descendants.h"
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/own_children.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

@@ -11,9 +11,9 @@
 #include <deque>
 #include <string>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_response.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

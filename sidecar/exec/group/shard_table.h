@@ -16,9 +16,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_response.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sidecar/authority/policy/trial_times.h"
-#include "sidecar/base/deadline.h"
+#include "sidecar/core/authority/policy/trial_times.h"
+#include "sidecar/support/base/deadline.h"
 
 namespace tenure::exec {
 

@@ -17,10 +17,10 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/worker_trial.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/process/command_trial.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/worker_trial.h"
 
 namespace tenure::exec {
 

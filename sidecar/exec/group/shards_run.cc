@@ -11,8 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/exec/group/grant_link.h"
 #include "sidecar/exec/group/grant_waiter.h"
 #include "sidecar/exec/group/shard_processes.h"
@@ -23,6 +21,8 @@
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/supervisor.h"
 #include "sidecar/exec/process/trial_files.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::exec {
 namespace {

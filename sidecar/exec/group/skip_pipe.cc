@@ -8,7 +8,7 @@
 #include <array>
 #include <cstdlib>
 
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::exec {
 

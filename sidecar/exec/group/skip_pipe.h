@@ -10,7 +10,7 @@
 #include <string>
 
 #include "sidecar/exec/process/command.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

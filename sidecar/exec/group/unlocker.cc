@@ -8,9 +8,9 @@
 #include <cstddef>
 #include <tuple>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {

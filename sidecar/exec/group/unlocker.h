@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/group/grant_link.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -8,8 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/exit_code.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/core/status/error_json.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/core/work/attempt.h"
 #include "sidecar/exec/lease/lease_trial.h"
 #include "sidecar/exec/lease/outcome_text.h"
 #include "sidecar/exec/lease/sidecar_talk.h"
@@ -21,10 +23,8 @@
 #include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/supervisor.h"
 #include "sidecar/exec/process/trial_files.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/status/error_json.h"
-#include "sidecar/status/lease_status.h"
-#include "sidecar/work/attempt.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::exec {
 namespace {

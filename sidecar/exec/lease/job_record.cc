@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/rfc3339.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/support/base/rfc3339.h"
 
 namespace tenure::exec {
 namespace {

@@ -8,8 +8,8 @@
 
 #include <string_view>
 
-#include "sidecar/authority/run_id.h"
 #include "sidecar/config/run_identity.h"
+#include "sidecar/core/authority/run_id.h"
 
 namespace tenure::exec {
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "sidecar/authority/policy/revisions_text.h"
-#include "sidecar/authority/policy/trial_times.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
+#include "sidecar/core/authority/policy/revisions_text.h"
+#include "sidecar/core/authority/policy/trial_times.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::exec {
 namespace {

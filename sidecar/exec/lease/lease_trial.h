@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_snapshot.h"
 #include "sidecar/exec/process/command_trial.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

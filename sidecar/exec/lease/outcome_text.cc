@@ -1,8 +1,8 @@
 #include "sidecar/exec/lease/outcome_text.h"
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
 #include "sidecar/exec/lease/job_record.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::exec {
 

@@ -1,5 +1,5 @@
-// Translates the outcome of work under a lease, which sidecar/work decides,
-// into the exit code and the message of `tenure exec`.
+// Translates the outcome of work under a lease, which sidecar/core/work
+// decides, into the exit code and the message of `tenure exec`.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_EXEC_LEASE_OUTCOME_TEXT_H_
@@ -7,9 +7,9 @@
 
 #include <optional>
 
+#include "sidecar/core/work/attempt.h"
 #include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/wait_options.h"
-#include "sidecar/work/attempt.h"
 
 namespace tenure::exec {
 

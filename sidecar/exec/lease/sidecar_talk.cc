@@ -8,12 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/text.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/container_init.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/container_init.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {

@@ -14,10 +14,10 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/http/client.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::exec {
 

@@ -5,12 +5,12 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/kernel/lease_record.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/text.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
+#include "sidecar/core/status/holder_text.h"
+#include "sidecar/core/work/run_rules.h"
 #include "sidecar/exec/lease/outcome_text.h"
-#include "sidecar/status/holder_text.h"
-#include "sidecar/work/run_rules.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::exec {
 namespace {

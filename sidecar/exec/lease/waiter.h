@@ -11,11 +11,11 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/core/work/lease_view.h"
 #include "sidecar/exec/process/wait_clock.h"
 #include "sidecar/exec/process/wait_options.h"
-#include "sidecar/status/lease_status.h"
-#include "sidecar/work/lease_view.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

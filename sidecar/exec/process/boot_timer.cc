@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <ctime>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::exec {
 namespace {

@@ -8,8 +8,8 @@
 #ifndef TENURE_EXEC_PROCESS_BOOT_TIMER_H_
 #define TENURE_EXEC_PROCESS_BOOT_TIMER_H_
 
-#include "sidecar/base/instant.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

@@ -10,7 +10,7 @@
 
 #include <vector>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/program.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/program.h"
 
 namespace tenure::exec {
 

@@ -12,7 +12,7 @@
 
 #include "sidecar/exec/process/command_cgroup.h"
 #include "sidecar/exec/process/shared_deadline.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::exec {
 

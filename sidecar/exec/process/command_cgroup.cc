@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {

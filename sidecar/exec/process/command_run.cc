@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/exec/process/descendants.h"
 #include "sidecar/exec/process/own_children.h"
 #include "sidecar/exec/process/process_entry.h"
 #include "sidecar/exec/process/urgency.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::exec {
 namespace {

@@ -11,14 +11,14 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/descendants.h"
 #include "sidecar/exec/process/guard.h"
 #include "sidecar/exec/process/own_children.h"
 #include "sidecar/exec/process/watchdog.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -9,7 +9,7 @@
 #include <functional>
 #include <optional>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/exec/process/proc_folder.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::exec {
 

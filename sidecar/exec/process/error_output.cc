@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <string>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {

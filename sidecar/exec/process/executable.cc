@@ -11,11 +11,11 @@
 #include <tuple>
 #include <vector>
 
-#include "sidecar/base/text.h"
 #include "sidecar/exec/process/command.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/program.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/program.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::exec {
 namespace {

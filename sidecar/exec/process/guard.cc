@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/duration_text.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/duration_text.h"
 
 namespace tenure::exec {
 namespace {

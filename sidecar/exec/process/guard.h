@@ -19,9 +19,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -10,7 +10,7 @@
 
 #include <functional>
 
-#include "sidecar/os/signals.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::exec {
 

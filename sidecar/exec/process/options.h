@@ -19,7 +19,7 @@
 #include "sidecar/exec/process/run_outcome.h"
 #include "sidecar/exec/process/stop_signals.h"
 #include "sidecar/exec/process/wait_options.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::exec {
 

@@ -16,7 +16,7 @@
 
 #include "sidecar/exec/process/process_entry.h"
 #include "sidecar/exec/process/urgency.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::exec {
 namespace {

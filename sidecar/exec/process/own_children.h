@@ -12,8 +12,8 @@
 #include <functional>
 #include <optional>
 
-#include "sidecar/base/deadline.h"
 #include "sidecar/exec/process/descendants.h"
+#include "sidecar/support/base/deadline.h"
 
 namespace tenure::exec {
 

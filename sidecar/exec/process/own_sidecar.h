@@ -9,8 +9,8 @@
 
 #include <optional>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -11,11 +11,11 @@
 #include <system_error>
 #include <utility>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::exec {
 namespace {

@@ -12,9 +12,9 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

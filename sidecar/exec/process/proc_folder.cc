@@ -11,8 +11,8 @@
 #include <string>
 #include <system_error>
 
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::exec {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <csignal>
 
-#include "sidecar/base/exit_code.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::exec {
 

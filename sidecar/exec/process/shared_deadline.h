@@ -10,8 +10,8 @@
 
 #include <memory>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::exec {
 

@@ -10,11 +10,11 @@
 #include <cstdint>
 #include <utility>
 
-#include "sidecar/base/check.h"
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/duration_text.h"
-#include "sidecar/base/exit_code.h"
 #include "sidecar/exec/process/own_children.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/duration_text.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::exec {
 namespace {

@@ -15,8 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
+#include "sidecar/core/status/lease_status.h"
 #include "sidecar/exec/process/boot_timer.h"
 #include "sidecar/exec/process/claim.h"
 #include "sidecar/exec/process/command.h"
@@ -26,9 +25,10 @@
 #include "sidecar/exec/process/hook_process.h"
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/own_sidecar.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/signals.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::exec {
 

@@ -9,7 +9,7 @@
 
 #include "sidecar/exec/process/proc_folder.h"
 #include "sidecar/exec/process/process_entry.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/support/os/child_process.h"
 
 namespace tenure::exec {
 namespace {

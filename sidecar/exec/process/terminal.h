@@ -13,7 +13,7 @@
 #include <sys/types.h>
 #include <termios.h>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

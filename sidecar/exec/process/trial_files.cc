@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/os/whole_file.h"
 
 namespace tenure::exec {
 namespace {

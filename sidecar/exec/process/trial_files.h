@@ -9,9 +9,9 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/exec/process/command_trial.h"
 #include "sidecar/exec/process/probe_state.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

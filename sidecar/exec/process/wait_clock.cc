@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "sidecar/base/duration_text.h"
+#include "sidecar/support/base/duration_text.h"
 
 namespace tenure::exec {
 namespace {

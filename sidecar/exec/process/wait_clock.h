@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

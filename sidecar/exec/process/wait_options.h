@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/run_identity.h"
 #include "sidecar/exec/process/enclosing.h"
 #include "sidecar/exec/process/run_outcome.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -22,11 +22,11 @@
 #include <optional>
 #include <utility>
 
-#include "sidecar/base/deadline.h"
-#include "sidecar/base/error.h"
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/shared_deadline.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/base/deadline.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

@@ -14,7 +14,6 @@
 #include <optional>
 #include <utility>
 
-#include "sidecar/base/exit_code.h"
 #include "sidecar/exec/process/boot_timer.h"
 #include "sidecar/exec/process/descendants.h"
 #include "sidecar/exec/process/own_children.h"
@@ -22,7 +21,8 @@
 #include "sidecar/exec/process/terminal.h"
 #include "sidecar/exec/process/urgency.h"
 #include "sidecar/exec/process/watchdog.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::exec {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "sidecar/exec/process/command.h"
 #include "sidecar/exec/process/shared_deadline.h"
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

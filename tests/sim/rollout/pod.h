@@ -12,7 +12,7 @@
 #include <string>
 
 #include "sidecar/exec/lease/lease_trial.h"
-#include "sidecar/probe/probe_verdict.h"
+#include "sidecar/exec/probe/probe_verdict.h"
 #include "tests/sim/rollout/program.h"
 #include "tests/sim/rollout/sidecar.h"
 #include "tests/sim/rollout/stage.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "sidecar/authority/kernel/timing.h"
-#include "sidecar/authority/policy/revisions_text.h"
+#include "sidecar/core/authority/kernel/timing.h"
+#include "sidecar/core/authority/policy/revisions_text.h"
 
 namespace tenure::sim::rollout {
 

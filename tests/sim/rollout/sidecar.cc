@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "sidecar/authority/kernel/silence.h"
-#include "sidecar/base/check.h"
-#include "sidecar/kube/read_repeat.h"
+#include "sidecar/core/authority/kernel/silence.h"
+#include "sidecar/kubernetes/kube/read_repeat.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::sim::rollout {
 namespace {

@@ -9,7 +9,7 @@
 #include <functional>
 #include <string>
 
-#include "sidecar/authority/lease_authority.h"
+#include "sidecar/core/authority/lease_authority.h"
 #include "tests/sim/rollout/stage.h"
 
 namespace tenure::sim::rollout {

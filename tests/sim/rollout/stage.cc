@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 
 namespace tenure::sim::rollout {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/probe/probe_check.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/exec/probe/probe_check.h"
 #include "tests/sim/api_service.h"
 #include "tests/sim/scene.h"
 

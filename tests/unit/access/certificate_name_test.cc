@@ -1,4 +1,4 @@
-#include "sidecar/access/certificate_name.h"
+#include "sidecar/kubernetes/access/certificate_name.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,13 +1,13 @@
-#include "sidecar/access/credential_text.h"
+#include "sidecar/kubernetes/access/credential_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
-#include "sidecar/access/refreshing_access.h"
-#include "sidecar/access/server_url.h"
-#include "sidecar/base/base64.h"
-#include "sidecar/os/whole_file.h"
+#include "sidecar/kubernetes/access/refreshing_access.h"
+#include "sidecar/kubernetes/access/server_url.h"
+#include "sidecar/support/base/base64.h"
+#include "sidecar/support/os/whole_file.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {

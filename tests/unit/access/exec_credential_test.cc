@@ -1,12 +1,12 @@
-#include "sidecar/access/exec_credential.h"
+#include "sidecar/kubernetes/access/exec_credential.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "sidecar/access/credential_text.h"
-#include "sidecar/os/child_process.h"
+#include "sidecar/kubernetes/access/credential_text.h"
+#include "sidecar/support/os/child_process.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {

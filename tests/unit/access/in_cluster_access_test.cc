@@ -3,8 +3,8 @@
 
 #include <cstdlib>
 
-#include "sidecar/access/access_readers.h"
-#include "sidecar/access/api_access.h"
+#include "sidecar/kubernetes/access/access_readers.h"
+#include "sidecar/kubernetes/access/api_access.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {

@@ -3,9 +3,9 @@
 
 #include <cstdlib>
 
-#include "sidecar/access/access_readers.h"
-#include "sidecar/access/api_access.h"
-#include "sidecar/base/base64.h"
+#include "sidecar/kubernetes/access/access_readers.h"
+#include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/support/base/base64.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {

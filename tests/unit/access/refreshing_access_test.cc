@@ -1,4 +1,4 @@
-#include "sidecar/access/refreshing_access.h"
+#include "sidecar/kubernetes/access/refreshing_access.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <future>
 #include <mutex>
 
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::access {

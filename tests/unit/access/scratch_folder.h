@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::access {
 

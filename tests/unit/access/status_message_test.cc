@@ -1,10 +1,10 @@
-#include "sidecar/access/status_message.h"
+#include "sidecar/kubernetes/access/status_message.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "sidecar/http/json.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::access {
 namespace {

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/lease_authority.h"
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/lease_authority.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/passing_time.h"
 #include "tests/sim/api_server_model.h"
 

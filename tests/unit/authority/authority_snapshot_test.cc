@@ -1,4 +1,4 @@
-#include "sidecar/authority/authority_snapshot.h"
+#include "sidecar/core/authority/authority_snapshot.h"
 
 #include <gtest/gtest.h>
 

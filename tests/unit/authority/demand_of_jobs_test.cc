@@ -4,7 +4,7 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/authority/policy/job_mark.h"
+#include "sidecar/core/authority/policy/job_mark.h"
 #include "tests/unit/authority/demand_rule.h"
 
 namespace tenure {

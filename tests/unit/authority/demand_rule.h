@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/policy/demand.h"
+#include "sidecar/core/authority/policy/demand.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

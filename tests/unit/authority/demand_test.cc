@@ -1,11 +1,11 @@
-#include "sidecar/authority/policy/demand.h"
+#include "sidecar/core/authority/policy/demand.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "sidecar/authority/policy/job_streak.h"
-#include "sidecar/base/prng.h"
+#include "sidecar/core/authority/policy/job_streak.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 #include "tests/unit/authority/demand_rule.h"
 

@@ -1,4 +1,4 @@
-#include "sidecar/authority/first_format.h"
+#include "sidecar/core/authority/first_format.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/last_run.h"
-#include "sidecar/authority/run_id.h"
+#include "sidecar/core/authority/last_run.h"
+#include "sidecar/core/authority/run_id.h"
 
 namespace tenure {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/authority/last_run.h"
+#include "sidecar/core/authority/last_run.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/run_id.h"
+#include "sidecar/core/authority/run_id.h"
 
 namespace tenure {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <limits>
 
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sidecar/authority/kernel/own_writes.h"
+#include "sidecar/core/authority/kernel/own_writes.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "sidecar/authority/kernel/work_registry.h"
-#include "sidecar/authority/policy/run_recorder.h"
+#include "sidecar/core/authority/kernel/work_registry.h"
+#include "sidecar/core/authority/policy/run_recorder.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

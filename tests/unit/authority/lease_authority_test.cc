@@ -1,5 +1,5 @@
 // The core by its safety rules: how terms begin, go on and end.
-#include "sidecar/authority/lease_authority.h"
+#include "sidecar/core/authority/lease_authority.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

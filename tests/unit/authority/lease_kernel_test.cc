@@ -1,5 +1,5 @@
 // LeaseKernel without the policies: it must refuse an unsafe action itself.
-#include "sidecar/authority/kernel/lease_kernel.h"
+#include "sidecar/core/authority/kernel/lease_kernel.h"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/authority/policy/demand.h"
-#include "sidecar/authority/policy/lease_queue.h"
+#include "sidecar/core/authority/policy/demand.h"
+#include "sidecar/core/authority/policy/lease_queue.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

@@ -1,4 +1,4 @@
-#include "sidecar/authority/policy/lease_queue.h"
+#include "sidecar/core/authority/policy/lease_queue.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
 
 #include <gtest/gtest.h>
 

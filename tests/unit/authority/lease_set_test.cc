@@ -1,4 +1,4 @@
-#include "sidecar/authority/lease_set.h"
+#include "sidecar/core/authority/lease_set.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

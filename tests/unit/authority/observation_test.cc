@@ -1,8 +1,8 @@
-#include "sidecar/authority/kernel/observation.h"
+#include "sidecar/core/authority/kernel/observation.h"
 
 #include <gtest/gtest.h>
 
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 
 namespace tenure {
 namespace {

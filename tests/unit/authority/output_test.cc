@@ -1,4 +1,4 @@
-#include "sidecar/authority/output.h"
+#include "sidecar/core/authority/output.h"
 
 #include <gtest/gtest.h>
 

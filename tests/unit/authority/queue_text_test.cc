@@ -1,13 +1,13 @@
 // The format of the annotation tenure.dev/queue.
-#include "sidecar/authority/policy/queue_text.h"
+#include "sidecar/core/authority/policy/queue_text.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <string>
 
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/prng.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure {
 namespace {

@@ -1,11 +1,11 @@
-#include "sidecar/authority/policy/regular_use.h"
+#include "sidecar/core/authority/policy/regular_use.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <initializer_list>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 #include "tests/passing_time.h"
 
 namespace tenure {

@@ -1,4 +1,4 @@
-#include "sidecar/authority/renewal_schedule.h"
+#include "sidecar/core/authority/renewal_schedule.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

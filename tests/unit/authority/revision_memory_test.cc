@@ -1,4 +1,4 @@
-#include "sidecar/authority/policy/revision_memory.h"
+#include "sidecar/core/authority/policy/revision_memory.h"
 
 #include <gtest/gtest.h>
 

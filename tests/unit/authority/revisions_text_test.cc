@@ -1,4 +1,4 @@
-#include "sidecar/authority/policy/revisions_text.h"
+#include "sidecar/core/authority/policy/revisions_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <array>
 #include <string>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure {
 namespace {

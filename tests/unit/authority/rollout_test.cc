@@ -1,10 +1,10 @@
-#include "sidecar/authority/rollout.h"
+#include "sidecar/core/authority/rollout.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "sidecar/authority/kernel/lease_record.h"
+#include "sidecar/core/authority/kernel/lease_record.h"
 
 namespace tenure {
 namespace {

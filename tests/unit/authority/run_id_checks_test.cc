@@ -1,4 +1,4 @@
-#include "sidecar/authority/run_id_checks.h"
+#include "sidecar/core/authority/run_id_checks.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/authority/run_id.h"
+#include "sidecar/core/authority/run_id.h"
 
 #include <gtest/gtest.h>
 

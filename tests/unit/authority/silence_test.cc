@@ -1,4 +1,4 @@
-#include "sidecar/authority/kernel/silence.h"
+#include "sidecar/core/authority/kernel/silence.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/kernel/observation.h"
-#include "sidecar/base/prng.h"
+#include "sidecar/core/authority/kernel/observation.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/authority/authority_bench.h"
 
 namespace tenure {

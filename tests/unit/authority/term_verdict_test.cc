@@ -1,4 +1,4 @@
-#include "sidecar/authority/policy/term_verdict.h"
+#include "sidecar/core/authority/policy/term_verdict.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string>
 
-#include "sidecar/authority/policy/term_verdict.h"
+#include "sidecar/core/authority/policy/term_verdict.h"
 #include "tests/unit/authority/rollout_bench.h"
 
 namespace tenure {

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/authority/policy/revisions_text.h"
+#include "sidecar/core/authority/policy/revisions_text.h"
 #include "tests/unit/authority/rollout_bench.h"
 
 namespace tenure {

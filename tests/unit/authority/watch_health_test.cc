@@ -1,4 +1,4 @@
-#include "sidecar/authority/policy/watch_health.h"
+#include "sidecar/core/authority/policy/watch_health.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/authority/kernel/work_registry.h"
+#include "sidecar/core/authority/kernel/work_registry.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

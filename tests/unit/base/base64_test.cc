@@ -1,4 +1,4 @@
-#include "sidecar/base/base64.h"
+#include "sidecar/support/base/base64.h"
 
 #include <gtest/gtest.h>
 

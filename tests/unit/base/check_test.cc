@@ -1,4 +1,4 @@
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/base/duration_text.h"
+#include "sidecar/support/base/duration_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,8 +6,8 @@
 #include <chrono>
 #include <string_view>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 #include <gtest/gtest.h>
 

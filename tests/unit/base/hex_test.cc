@@ -1,4 +1,4 @@
-#include "sidecar/base/hex.h"
+#include "sidecar/support/base/hex.h"
 
 #include <gtest/gtest.h>
 

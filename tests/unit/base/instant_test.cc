@@ -1,4 +1,4 @@
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 #include <gtest/gtest.h>
 

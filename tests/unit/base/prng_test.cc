@@ -1,4 +1,4 @@
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/base/rfc3339.h"
+#include "sidecar/support/base/rfc3339.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure {
 namespace {

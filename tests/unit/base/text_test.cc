@@ -1,10 +1,10 @@
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 #include <gtest/gtest.h>
 
 #include <optional>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure {
 namespace {

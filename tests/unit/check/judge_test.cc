@@ -1,4 +1,4 @@
-#include "sidecar/check/judge.h"
+#include "sidecar/manifests/check/judge.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/exit_code.h"
-#include "sidecar/check/api_documents.h"
+#include "sidecar/manifests/check/api_documents.h"
+#include "sidecar/support/base/exit_code.h"
 
 namespace tenure::check {
 namespace {

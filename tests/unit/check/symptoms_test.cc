@@ -1,4 +1,4 @@
-#include "sidecar/check/symptoms.h"
+#include "sidecar/manifests/check/symptoms.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/check/pod_trial.h"
+#include "sidecar/manifests/check/pod_trial.h"
 
 namespace tenure::check {
 namespace {

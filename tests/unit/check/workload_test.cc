@@ -1,4 +1,4 @@
-#include "sidecar/check/workload.h"
+#include "sidecar/manifests/check/workload.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -9,8 +9,8 @@
 #include <sstream>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 namespace {

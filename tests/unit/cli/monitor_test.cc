@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
 #include "sidecar/cli/runs/failure_history.h"
 #include "sidecar/cli/runs/last_runs.h"
 #include "sidecar/cli/runs/monitor_server.h"
 #include "sidecar/cli/runs/overview_metrics.h"
 #include "sidecar/cli/runs/public_keys.h"
-#include "sidecar/group/earlier_runs.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 namespace {

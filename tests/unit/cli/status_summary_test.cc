@@ -5,8 +5,8 @@
 
 #include <chrono>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/text.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::config {
 namespace {

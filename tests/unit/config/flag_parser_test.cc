@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 namespace {

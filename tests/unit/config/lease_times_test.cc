@@ -5,10 +5,10 @@
 
 #include <chrono>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::config {
 namespace {

@@ -9,9 +9,9 @@
 #include <fstream>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 namespace {

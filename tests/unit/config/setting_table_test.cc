@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/error.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::config {
 namespace {

@@ -6,13 +6,13 @@
 #include <expected>
 #include <vector>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/lease_set.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/lease_set.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::config {
 namespace {

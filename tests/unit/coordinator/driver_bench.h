@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/coordinator/driver.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/daemon/coordinator/driver.h"
 #include "tests/passing_time.h"
 
 namespace tenure {

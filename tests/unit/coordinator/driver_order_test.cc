@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/coordinator/driver.h"
+#include "sidecar/daemon/coordinator/driver.h"
 #include "tests/unit/coordinator/driver_bench.h"
 
 namespace tenure {

@@ -1,5 +1,5 @@
 // Requests, publication, control and fresh reads of one lease.
-#include "sidecar/coordinator/driver.h"
+#include "sidecar/daemon/coordinator/driver.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/coordinator/loop.h"
+#include "sidecar/daemon/coordinator/loop.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 #include "tests/unit/coordinator/driver_bench.h"
 
 namespace tenure {

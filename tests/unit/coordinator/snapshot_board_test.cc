@@ -1,4 +1,4 @@
-#include "sidecar/coordinator/snapshot_board.h"
+#include "sidecar/daemon/coordinator/snapshot_board.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

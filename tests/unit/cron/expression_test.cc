@@ -1,4 +1,4 @@
-#include "sidecar/cron/expression.h"
+#include "sidecar/support/cron/expression.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
-#include "sidecar/cron/schedule.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/rfc3339.h"
+#include "sidecar/support/cron/schedule.h"
 
 namespace tenure::cron {
 

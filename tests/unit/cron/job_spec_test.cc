@@ -1,4 +1,4 @@
-#include "sidecar/cron/job_spec.h"
+#include "sidecar/support/cron/job_spec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::cron {
 namespace {

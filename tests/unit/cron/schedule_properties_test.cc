@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/prng.h"
-#include "sidecar/cron/calendar.h"
-#include "sidecar/cron/embedded_zones.h"
-#include "sidecar/cron/expression.h"
-#include "sidecar/cron/schedule.h"
-#include "sidecar/cron/time_zone.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/prng.h"
+#include "sidecar/support/cron/calendar.h"
+#include "sidecar/support/cron/embedded_zones.h"
+#include "sidecar/support/cron/expression.h"
+#include "sidecar/support/cron/schedule.h"
+#include "sidecar/support/cron/time_zone.h"
 
 namespace tenure::cron {
 namespace {

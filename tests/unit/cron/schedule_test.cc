@@ -1,11 +1,11 @@
-#include "sidecar/cron/schedule.h"
+#include "sidecar/support/cron/schedule.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <optional>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 #include "tests/unit/cron/firings.h"
 
 namespace tenure::cron {

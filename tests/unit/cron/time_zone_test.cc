@@ -11,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-#include "sidecar/cron/embedded_zones.h"
+#include "sidecar/support/cron/embedded_zones.h"
 #include "tests/unit/cron/firings.h"
 
 namespace tenure::cron {

@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <string>
 
-#include "sidecar/access/api_access.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/settings.h"
+#include "sidecar/kubernetes/access/api_access.h"
 #include "tests/unit/access/scratch_folder.h"
 
 namespace tenure::daemon {

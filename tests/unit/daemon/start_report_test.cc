@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/renewal_schedule.h"
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/coordinator/snapshot_board.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/daemon/coordinator/snapshot_board.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 namespace tenure::daemon {
 namespace {

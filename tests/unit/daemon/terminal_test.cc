@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "sidecar/config/settings.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 namespace tenure::daemon {
 namespace {

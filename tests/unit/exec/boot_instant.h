@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::exec {
 

@@ -11,7 +11,7 @@
 #include <csignal>
 #include <string>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 namespace {

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::exec {
 namespace {

@@ -5,8 +5,8 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/rfc3339.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/rfc3339.h"
 
 namespace tenure::exec {
 namespace {

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <csignal>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 #include "tests/unit/exec/boot_instant.h"
 
 namespace tenure::exec {

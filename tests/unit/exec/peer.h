@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "sidecar/os/descriptor.h"
+#include "sidecar/support/os/descriptor.h"
 
 namespace tenure::exec {
 

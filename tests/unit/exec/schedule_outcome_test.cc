@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
+#include "sidecar/core/status/lease_status.h"
 #include "sidecar/exec/group/grant_response.h"
 #include "sidecar/exec/process/guard.h"
-#include "sidecar/status/lease_status.h"
 
 namespace tenure::exec {
 namespace {

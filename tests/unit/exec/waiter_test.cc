@@ -6,8 +6,8 @@
 #include <csignal>
 #include <optional>
 
-#include "sidecar/base/prng.h"
 #include "sidecar/exec/process/stop_signals.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/exec/boot_instant.h"
 
 namespace tenure::exec {

@@ -12,9 +12,9 @@
 #include <string>
 
 #include "sidecar/exec/process/process_entry.h"
-#include "sidecar/os/clock.h"
-#include "sidecar/os/descriptor.h"
-#include "sidecar/os/signals.h"
+#include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/signals.h"
 
 namespace tenure::exec {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/fence/postgres_options.h"
+#include "sidecar/exec/fence/postgres_options.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

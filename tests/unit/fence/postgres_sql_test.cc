@@ -1,4 +1,4 @@
-#include "sidecar/fence/postgres_sql.h"
+#include "sidecar/exec/fence/postgres_sql.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/fence/term_account.h"
+#include "sidecar/exec/fence/term_account.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <random>
 #include <string>
 
-#include "sidecar/fence/account_sql.h"
+#include "sidecar/exec/fence/account_sql.h"
 
 namespace tenure::fence {
 namespace {

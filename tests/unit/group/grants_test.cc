@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/group/member_scene.h"
 
 namespace tenure::group {

@@ -1,5 +1,5 @@
 // What `tenure runs start`, `pause` and `resume` do to a job.
-#include "sidecar/group/jobs/job_edits.h"
+#include "sidecar/core/group/jobs/job_edits.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // What a member logs and counts for each write to a job's record.
-#include "sidecar/group/jobs/job_log.h"
+#include "sidecar/core/group/jobs/job_log.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

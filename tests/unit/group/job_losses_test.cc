@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string>
 
-#include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/core/group/jobs/job_rules.h"
 #include "tests/unit/group/job_scene.h"
 
 namespace tenure::group {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/core/group/jobs/job_rules.h"
 #include "tests/unit/group/job_scene.h"
 
 namespace tenure::group {

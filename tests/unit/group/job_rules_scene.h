@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/core/group/jobs/job_rules.h"
 
 namespace tenure::group {
 

@@ -1,5 +1,5 @@
 // The rules of a scheduled job, on its record alone.
-#include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/core/group/jobs/job_rules.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "sidecar/base/prng.h"
-#include "sidecar/group/jobs/job_edits.h"
+#include "sidecar/core/group/jobs/job_edits.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/group/job_rules_scene.h"
 
 namespace tenure::group {

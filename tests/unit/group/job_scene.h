@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/cron/job_spec.h"
-#include "sidecar/group/job_record.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/support/cron/job_spec.h"
 #include "tests/unit/group/member_scene.h"
 
 namespace tenure::group {

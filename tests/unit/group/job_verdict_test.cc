@@ -1,15 +1,15 @@
 // Which firing of a job counts as undone, and the records that a member
 // exports.
-#include "sidecar/group/jobs/job_verdict.h"
+#include "sidecar/core/group/jobs/job_verdict.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <optional>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/group/job_record.h"
-#include "sidecar/group/jobs/job_rules.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/core/group/jobs/job_rules.h"
+#include "sidecar/support/base/instant.h"
 #include "tests/unit/group/job_scene.h"
 
 namespace tenure::group {

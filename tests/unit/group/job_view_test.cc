@@ -1,5 +1,5 @@
 // What a list of the group tells a member about its jobs.
-#include "sidecar/group/job_view.h"
+#include "sidecar/core/group/job_view.h"
 
 #include <gtest/gtest.h>
 

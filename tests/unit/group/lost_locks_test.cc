@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sidecar/group/calls.h"
+#include "sidecar/core/group/calls.h"
 #include "tests/unit/group/member_scene.h"
 
 namespace tenure::group {

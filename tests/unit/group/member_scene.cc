@@ -8,7 +8,7 @@
 #include <expected>
 #include <string_view>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 #include "tests/passing_time.h"
 
 namespace tenure::group {

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/group/member.h"
+#include "sidecar/core/group/member.h"
 #include "tests/unit/group/stored_leases.h"
 
 namespace tenure::group {

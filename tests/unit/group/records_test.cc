@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/kernel/generation.h"
-#include "sidecar/base/rfc3339.h"
+#include "sidecar/core/authority/kernel/generation.h"
+#include "sidecar/support/base/rfc3339.h"
 #include "tests/unit/group/member_scene.h"
 
 namespace tenure::group {

@@ -1,4 +1,4 @@
-#include "sidecar/group/runs/run_eviction.h"
+#include "sidecar/core/group/runs/run_eviction.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/authority/run_id.h"
-#include "sidecar/base/prng.h"
-#include "sidecar/group/earlier_runs.h"
+#include "sidecar/core/authority/run_id.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::group {
 namespace {

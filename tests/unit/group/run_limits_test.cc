@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/group/outbox.h"
-#include "sidecar/group/runs/run_eviction.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/core/group/outbox.h"
+#include "sidecar/core/group/runs/run_eviction.h"
 #include "tests/unit/group/run_scene.h"
 
 namespace tenure::group {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sidecar/group/earlier_runs.h"
+#include "sidecar/core/group/earlier_runs.h"
 #include "tests/unit/group/run_scene.h"
 
 namespace tenure::group {

@@ -1,5 +1,5 @@
 // Shards whose work fails. tests/group_sim has several such pods together.
-#include "sidecar/group/shards/shard_health.h"
+#include "sidecar/core/group/shards/shard_health.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

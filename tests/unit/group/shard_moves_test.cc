@@ -1,4 +1,4 @@
-#include "sidecar/group/shards/shard_moves.h"
+#include "sidecar/core/group/shards/shard_moves.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/group/shards/shard_plan.h"
+#include "sidecar/core/group/shards/shard_plan.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::group {
 namespace {

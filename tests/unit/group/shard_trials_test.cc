@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/group/shards/shard_plan.h"
-#include "sidecar/group/shards/trial_tries.h"
+#include "sidecar/core/group/shards/shard_plan.h"
+#include "sidecar/core/group/shards/trial_tries.h"
 
 namespace tenure::group {
 namespace {

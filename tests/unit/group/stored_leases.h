@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/group/api.h"
+#include "sidecar/core/group/api.h"
 
 namespace tenure::group {
 

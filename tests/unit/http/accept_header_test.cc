@@ -1,4 +1,4 @@
-#include "sidecar/http/accept_header.h"
+#include "sidecar/support/http/accept_header.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/http/client.h"
+#include "sidecar/support/http/client.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

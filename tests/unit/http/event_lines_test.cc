@@ -1,4 +1,4 @@
-#include "sidecar/http/event_lines.h"
+#include "sidecar/support/http/event_lines.h"
 
 #include <gtest/gtest.h>
 

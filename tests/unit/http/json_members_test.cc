@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/http/json.h"
+#include "sidecar/support/http/json.h"
 
 namespace tenure::http {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/http/json.h"
+#include "sidecar/support/http/json.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

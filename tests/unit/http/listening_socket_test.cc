@@ -1,4 +1,4 @@
-#include "sidecar/http/listening_socket.h"
+#include "sidecar/support/http/listening_socket.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "sidecar/http/port_owner.h"
+#include "sidecar/support/http/port_owner.h"
 
 namespace tenure::http {
 namespace {

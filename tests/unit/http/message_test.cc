@@ -1,4 +1,4 @@
-#include "sidecar/http/message.h"
+#include "sidecar/support/http/message.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/http/query.h"
+#include "sidecar/support/http/query.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

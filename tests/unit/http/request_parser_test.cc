@@ -1,11 +1,11 @@
-#include "sidecar/http/request_parser.h"
+#include "sidecar/support/http/request_parser.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <string_view>
 
-#include "sidecar/http/response_reader.h"
+#include "sidecar/support/http/response_reader.h"
 
 namespace tenure::http {
 namespace {

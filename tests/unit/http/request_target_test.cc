@@ -1,4 +1,4 @@
-#include "sidecar/http/request_target.h"
+#include "sidecar/support/http/request_target.h"
 
 #include <gtest/gtest.h>
 

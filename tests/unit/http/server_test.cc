@@ -1,6 +1,6 @@
 // What the server promises to any exchange. Its limits are tried through the
 // local API, in tests/unit/server.
-#include "sidecar/http/server.h"
+#include "sidecar/support/http/server.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/http/client.h"
+#include "sidecar/support/http/client.h"
 
 namespace tenure::http {
 namespace {

@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "sidecar/http/listening_socket.h"
+#include "sidecar/support/http/listening_socket.h"
 
 namespace tenure::http {
 namespace {

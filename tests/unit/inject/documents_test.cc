@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/prng.h"
-#include "sidecar/inject/limits.h"
-#include "sidecar/yaml/write.h"
+#include "sidecar/manifests/inject/limits.h"
+#include "sidecar/support/base/prng.h"
+#include "sidecar/support/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
 namespace tenure::inject {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
-#include "sidecar/inject/marker.h"
+#include "sidecar/manifests/inject/marker.h"
+#include "sidecar/support/base/text.h"
 #include "tests/unit/inject/manifests.h"
 #include "tests/unit/inject/workloads.h"
 

@@ -5,8 +5,8 @@
 #include <tuple>
 #include <utility>
 
-#include "sidecar/base/trial_variable.h"
-#include "sidecar/workload/pod_fields.h"
+#include "sidecar/manifests/workload/pod_fields.h"
+#include "sidecar/support/base/trial_variable.h"
 #include "tests/unit/inject/manifests.h"
 #include "tests/unit/inject/workloads.h"
 

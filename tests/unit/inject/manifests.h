@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/inject/inject.h"
-#include "sidecar/yaml/parse.h"
+#include "sidecar/manifests/inject/inject.h"
+#include "sidecar/support/yaml/parse.h"
 
 namespace tenure::inject {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/yaml/write.h"
+#include "sidecar/support/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
 namespace tenure::inject {

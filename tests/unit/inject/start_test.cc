@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/yaml/write.h"
+#include "sidecar/support/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
 namespace tenure::inject {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/base/text.h"
-#include "sidecar/yaml/write.h"
+#include "sidecar/support/base/text.h"
+#include "sidecar/support/yaml/write.h"
 #include "tests/unit/inject/manifests.h"
 
 namespace tenure::inject {

@@ -1,4 +1,4 @@
-#include "sidecar/kube/group_codec.h"
+#include "sidecar/kubernetes/kube/group_codec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,9 +12,9 @@
 #include <tuple>
 #include <vector>
 
-#include "sidecar/base/prng.h"
-#include "sidecar/group/earlier_runs.h"
-#include "sidecar/kube/group_answer.h"
+#include "sidecar/core/group/earlier_runs.h"
+#include "sidecar/kubernetes/kube/group_answer.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::kube {
 namespace {

@@ -14,7 +14,7 @@
 #include <chrono>
 #include <csignal>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::kube {
 namespace {

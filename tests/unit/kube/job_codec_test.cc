@@ -1,4 +1,4 @@
-#include "sidecar/kube/job_codec.h"
+#include "sidecar/kubernetes/kube/job_codec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,10 +11,10 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/base/prng.h"
-#include "sidecar/group/job_record.h"
-#include "sidecar/group/options.h"
+#include "sidecar/core/group/job_record.h"
+#include "sidecar/core/group/options.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::kube {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/kube/lease_answer.h"
+#include "sidecar/kubernetes/kube/lease_answer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

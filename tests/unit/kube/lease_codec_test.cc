@@ -1,4 +1,4 @@
-#include "sidecar/kube/lease_codec.h"
+#include "sidecar/kubernetes/kube/lease_codec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,10 +1,10 @@
 // What is asked, and what answers mean, over plain http.
-#include "sidecar/kube/lease_transport.h"
+#include "sidecar/kubernetes/kube/lease_transport.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sidecar/kube/lease_request.h"
+#include "sidecar/kubernetes/kube/lease_request.h"
 #include "tests/unit/kube/transport_rig.h"
 
 namespace tenure::kube {

@@ -1,4 +1,4 @@
-#include "sidecar/kube/socks_handshake.h"
+#include "sidecar/kubernetes/kube/socks_handshake.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::kube {
 namespace {

@@ -6,8 +6,8 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
-#include "sidecar/base/check.h"
-#include "sidecar/os/clock.h"
+#include "sidecar/support/base/check.h"
+#include "sidecar/support/os/clock.h"
 
 namespace tenure::kube {
 namespace {

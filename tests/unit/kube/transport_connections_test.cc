@@ -10,8 +10,8 @@
 #include <sstream>
 #include <string>
 
-#include "sidecar/base/base64.h"
-#include "sidecar/kube/api_channel.h"
+#include "sidecar/kubernetes/kube/api_channel.h"
+#include "sidecar/support/base/base64.h"
 #include "tests/unit/kube/transport_rig.h"
 
 namespace tenure::kube {

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::kube {
 namespace {

@@ -11,8 +11,8 @@
 #include <mutex>
 #include <string>
 
-#include "sidecar/access/api_access.h"
-#include "sidecar/kube/lease_transport.h"
+#include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/kubernetes/kube/lease_transport.h"
 #include "tests/unit/kube/hostile_server.h"
 
 namespace tenure::kube {

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/kube/group_transport.h"
-#include "sidecar/kube/read_repeat.h"
+#include "sidecar/kubernetes/kube/group_transport.h"
+#include "sidecar/kubernetes/kube/read_repeat.h"
 #include "tests/unit/kube/transport_rig.h"
 
 namespace tenure::kube {

@@ -1,4 +1,4 @@
-#include "sidecar/kube/watch_decoder.h"
+#include "sidecar/kubernetes/kube/watch_decoder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/kube/watch_server.h"
 
 namespace tenure::kube {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/kube/watch_stream.h"
+#include "sidecar/kubernetes/kube/watch_stream.h"
 
 namespace tenure::kube {
 

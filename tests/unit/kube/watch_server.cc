@@ -13,7 +13,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 
 namespace tenure::kube {
 namespace {

@@ -1,5 +1,5 @@
 // What a watch does with a server that behaves, and in each phase of its life.
-#include "sidecar/kube/watch_stream.h"
+#include "sidecar/kubernetes/kube/watch_stream.h"
 
 #include <dirent.h>
 #include <gmock/gmock.h>

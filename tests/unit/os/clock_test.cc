@@ -1,4 +1,4 @@
-#include "sidecar/os/clock.h"
+#include "sidecar/support/os/clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/os/program.h"
+#include "sidecar/support/os/program.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

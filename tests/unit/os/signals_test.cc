@@ -1,4 +1,4 @@
-#include "sidecar/os/signals.h"
+#include "sidecar/support/os/signals.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

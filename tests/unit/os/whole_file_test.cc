@@ -1,4 +1,4 @@
-#include "sidecar/os/whole_file.h"
+#include "sidecar/support/os/whole_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include <iterator>
 #include <string>
 
-#include "sidecar/base/error.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::os {
 namespace {

@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::planning {
 namespace {

@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "lab/planning/lease_plan.h"
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::planning {
 namespace {

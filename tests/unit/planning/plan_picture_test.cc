@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "lab/planning/lease_plan.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::planning {
 namespace {

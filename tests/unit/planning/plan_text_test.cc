@@ -8,10 +8,10 @@
 #include <string>
 
 #include "lab/planning/lease_plan.h"
-#include "sidecar/authority/authority_options.h"
-#include "sidecar/authority/renewal_schedule.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/text.h"
+#include "sidecar/core/authority/authority_options.h"
+#include "sidecar/core/authority/renewal_schedule.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/text.h"
 
 namespace tenure::planning {
 namespace {

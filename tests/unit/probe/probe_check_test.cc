@@ -1,4 +1,4 @@
-#include "sidecar/probe/probe_check.h"
+#include "sidecar/exec/probe/probe_check.h"
 
 #include <gtest/gtest.h>
 
@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/error.h"
-#include "sidecar/probe/grpc_health.h"
-#include "sidecar/probe/probe_verdict.h"
+#include "sidecar/exec/probe/grpc_health.h"
+#include "sidecar/exec/probe/probe_verdict.h"
+#include "sidecar/support/base/error.h"
 
 namespace tenure::probe {
 namespace {

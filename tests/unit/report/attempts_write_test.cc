@@ -1,4 +1,4 @@
-#include "sidecar/report/attempts_write.h"
+#include "sidecar/daemon/report/attempts_write.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,9 +6,9 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/status/attempts.h"
+#include "sidecar/core/status/attempts.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::report {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/report/documents.h"
+#include "sidecar/daemon/report/documents.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "sidecar/authority/kernel/generation.h"
+#include "sidecar/core/authority/kernel/generation.h"
 
 namespace tenure::report {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/report/holder_tracker.h"
+#include "sidecar/daemon/report/holder_tracker.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/report/pending_attempts.h"
+#include "sidecar/daemon/report/pending_attempts.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,9 +7,9 @@
 #include <cstddef>
 #include <string>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/status/attempts.h"
-#include "sidecar/status/run_event.h"
+#include "sidecar/core/status/attempts.h"
+#include "sidecar/core/status/run_event.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::report {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/report/report_queue.h"
+#include "sidecar/daemon/report/report_queue.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

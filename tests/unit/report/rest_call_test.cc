@@ -1,4 +1,4 @@
-#include "sidecar/report/rest_call.h"
+#include "sidecar/daemon/report/rest_call.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "sidecar/report/run_write_driver.h"
+#include "sidecar/daemon/report/run_write_driver.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "sidecar/server/answers.h"
+#include "sidecar/daemon/server/answers.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

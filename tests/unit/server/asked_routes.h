@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/server/routes.h"
+#include "sidecar/daemon/server/routes.h"
 
 namespace tenure::server {
 

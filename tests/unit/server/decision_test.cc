@@ -1,5 +1,5 @@
 // --await-decision: the rule, and what it changes in the responses.
-#include "sidecar/server/decision.h"
+#include "sidecar/daemon/server/decision.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

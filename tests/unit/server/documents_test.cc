@@ -1,4 +1,4 @@
-#include "sidecar/server/documents.h"
+#include "sidecar/daemon/server/documents.h"
 
 #include <gtest/gtest.h>
 

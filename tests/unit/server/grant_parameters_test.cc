@@ -1,4 +1,4 @@
-#include "sidecar/server/grant_parameters.h"
+#include "sidecar/daemon/server/grant_parameters.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/server/asked_routes.h"
 
 namespace tenure::server {

@@ -7,7 +7,7 @@
 #include <map>
 #include <thread>
 
-#include "sidecar/base/check.h"
+#include "sidecar/support/base/check.h"
 #include "tests/unit/server/snapshots.h"
 
 namespace tenure::server {

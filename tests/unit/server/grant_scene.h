@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/coordinator/group_port.h"
-#include "sidecar/server/grant_exchange.h"
-#include "sidecar/server/term_grants.h"
+#include "sidecar/daemon/coordinator/group_port.h"
+#include "sidecar/daemon/server/grant_exchange.h"
+#include "sidecar/daemon/server/term_grants.h"
 
 namespace tenure::server {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 #include "tests/unit/server/scene.h"
 
 namespace tenure::server {

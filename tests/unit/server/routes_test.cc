@@ -1,4 +1,4 @@
-#include "sidecar/server/routes.h"
+#include "sidecar/daemon/server/routes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/status/run_step.h"
+#include "sidecar/core/status/run_step.h"
 #include "tests/unit/server/term_scene.h"
 
 namespace tenure::server {

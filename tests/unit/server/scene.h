@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/coordinator/control_port.h"
-#include "sidecar/coordinator/snapshot_board.h"
-#include "sidecar/server/local_server.h"
+#include "sidecar/daemon/coordinator/control_port.h"
+#include "sidecar/daemon/coordinator/snapshot_board.h"
+#include "sidecar/daemon/server/local_server.h"
 #include "tests/unit/server/client.h"
 #include "tests/unit/server/snapshots.h"
 

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string>
 
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_snapshot.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::server {
 

@@ -1,4 +1,4 @@
-#include "sidecar/status/attempts.h"
+#include "sidecar/core/status/attempts.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <chrono>
 #include <string>
 
-#include "sidecar/base/prng.h"
+#include "sidecar/support/base/prng.h"
 
 namespace tenure::status {
 namespace {

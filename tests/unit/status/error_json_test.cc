@@ -1,4 +1,4 @@
-#include "sidecar/status/error_json.h"
+#include "sidecar/core/status/error_json.h"
 
 #include <gtest/gtest.h>
 

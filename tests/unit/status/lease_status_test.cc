@@ -1,4 +1,4 @@
-#include "sidecar/status/lease_status.h"
+#include "sidecar/core/status/lease_status.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "sidecar/status/holder_text.h"
+#include "sidecar/core/status/holder_text.h"
 
 namespace tenure::status {
 namespace {

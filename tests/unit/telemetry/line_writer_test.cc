@@ -1,4 +1,4 @@
-#include "sidecar/telemetry/line_writer.h"
+#include "sidecar/daemon/telemetry/line_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/base/instant.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::telemetry {
 namespace {

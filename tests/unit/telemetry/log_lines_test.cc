@@ -1,4 +1,4 @@
-#include "sidecar/telemetry/log_lines.h"
+#include "sidecar/daemon/telemetry/log_lines.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "sidecar/base/instant.h"
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
+#include "sidecar/support/base/instant.h"
 
 namespace tenure::telemetry {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/telemetry/metrics.h"
+#include "sidecar/daemon/telemetry/metrics.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,11 +10,11 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/authority/input.h"
-#include "sidecar/authority/output.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
+#include "sidecar/core/authority/authority_snapshot.h"
+#include "sidecar/core/authority/input.h"
+#include "sidecar/core/authority/output.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
 #include "tests/passing_time.h"
 
 namespace tenure::telemetry {

@@ -1,4 +1,4 @@
-#include "sidecar/telemetry/process_stats.h"
+#include "sidecar/daemon/telemetry/process_stats.h"
 
 #include <gtest/gtest.h>
 

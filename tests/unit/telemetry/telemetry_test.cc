@@ -1,4 +1,4 @@
-#include "sidecar/telemetry/telemetry.h"
+#include "sidecar/daemon/telemetry/telemetry.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/authority/authority_snapshot.h"
-#include "sidecar/authority/input.h"
-#include "sidecar/authority/output.h"
-#include "sidecar/base/error.h"
-#include "sidecar/base/instant.h"
-#include "sidecar/base/repeats.h"
-#include "sidecar/coordinator/snapshot_board.h"
+#include "sidecar/core/authority/authority_snapshot.h"
+#include "sidecar/core/authority/input.h"
+#include "sidecar/core/authority/output.h"
+#include "sidecar/daemon/coordinator/snapshot_board.h"
+#include "sidecar/support/base/error.h"
+#include "sidecar/support/base/instant.h"
+#include "sidecar/support/base/repeats.h"
 
 namespace tenure::telemetry {
 namespace {

@@ -1,4 +1,4 @@
-#include "sidecar/work/attempt.h"
+#include "sidecar/core/work/attempt.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

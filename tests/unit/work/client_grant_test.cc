@@ -1,5 +1,5 @@
 // The rest of ClientGrant is tested through its routes, in tests/unit/server.
-#include "sidecar/work/client_grant.h"
+#include "sidecar/core/work/client_grant.h"
 
 #include <gtest/gtest.h>
 

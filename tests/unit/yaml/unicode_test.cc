@@ -1,4 +1,4 @@
-#include "sidecar/yaml/unicode.h"
+#include "sidecar/support/yaml/unicode.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,9 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/base/prng.h"
-#include "sidecar/yaml/parse.h"
-#include "sidecar/yaml/write.h"
+#include "sidecar/support/base/prng.h"
+#include "sidecar/support/yaml/parse.h"
+#include "sidecar/support/yaml/write.h"
 
 namespace tenure::yaml {
 namespace {

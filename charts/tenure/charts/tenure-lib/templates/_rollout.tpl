@@ -1,5 +1,5 @@
 {{- /*
-How a pod rolls out, by the rules of ReadRollout in sidecar/workload/request.cc. Takes a dict with
+How a pod rolls out, by the rules of ReadRollout in sidecar/manifests/workload/request.cc. Takes a dict with
 the `arguments` of `tenure.pod`, its `pod` spec, `job` and the mode of `probes`. Gives, as JSON:
 
   ready      standbys are ready
@@ -42,7 +42,7 @@ the `arguments` of `tenure.pod`, its `pod` spec, `job` and the mode of `probes`.
 {{- end -}}
 
 {{- /* Takes (list CONTAINER GRACE). The variables of a container on trial, as JSON; see
-sidecar/base/trial_variable.h. Its probes must not be wrapped yet. */ -}}
+sidecar/support/base/trial_variable.h. Its probes must not be wrapped yet. */ -}}
 {{- define "tenure.trialVariables" -}}
 {{- $container := first . -}}
 {{- $all := list (dict "name" "TENURE_TRIAL_GRACE_SECONDS" "value" (toString (last .))) -}}
