@@ -14,8 +14,8 @@ include(TenureLibrary)
 # The folders that are compiled as one. Ninja starts them in this order, so the longest come
 # first. The pure folders stay apart, because a check reads the symbols of their archives,
 # and so does cron, which group needs. tenure-lab links neither `service` nor `commands`.
-tenure_unit(service report server telemetry daemon)
-tenure_unit(commands fence probe workload inject check cli)
+tenure_unit(service cluster report server telemetry daemon)
+tenure_unit(commands fence probe steps workload inject check admin cli)
 tenure_unit(network os yaml http status coordinator access kube)
 tenure_unit(lab api_server drill planning verbs)
 tenure_unit(process config exec)

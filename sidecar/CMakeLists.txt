@@ -3,10 +3,11 @@ foreach(folder
     support/base support/os support/yaml support/cron support/http
     core/authority core/group core/status core/work
     config
-    kubernetes/access kubernetes/kube
+    kubernetes/access kubernetes/kube kubernetes/cluster
     daemon/coordinator daemon/report daemon/server daemon/telemetry daemon
-    exec exec/fence exec/probe
+    exec exec/fence exec/probe exec/steps
     manifests/workload manifests/inject manifests/check
+    admin
     cli)
   add_subdirectory(${folder})
 endforeach()

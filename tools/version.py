@@ -38,7 +38,7 @@ FIELDS = {
 NAMES = r"\btenure(?:[:_-]|-shedlock-|-client-[a-z]+-|@v)|\bTAG=v"
 PAGES = (
     "README.md", "Dockerfile", "charts/**/*.md", "clients/README.md", "clients/*/README.md",
-    "docs/**/*.md", "examples/**/README.md", "sidecar/cli/**/*.cc",
+    "docs/**/*.md", "examples/**/README.md", "sidecar/cli/*.cc",
 )  # fmt: skip
 # These pages also name earlier releases.
 HISTORY = (

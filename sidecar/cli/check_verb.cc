@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cli/admin_client.h"
-#include "sidecar/cli/cluster_survey.h"
-#include "sidecar/cli/output_format.h"
+#include "sidecar/admin/admin_client.h"
+#include "sidecar/admin/cluster_survey.h"
 #include "sidecar/cli/verbs.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/manifests/check/judge.h"
 #include "sidecar/manifests/check/report.h"
@@ -35,15 +35,16 @@ std::vector<config::FlagSpec> ClusterCheckFlags() {
       {"wait", 0, "", "Repeat the checks until they succeed.", "false"},
       {"strict", 0, "", "Also fail for warnings and checks that cannot run.",
        "false"}};
-  std::ranges::move(ClusterFlags(), std::back_inserter(flags));
-  flags.push_back(OutputFormatFlag());
+  std::ranges::move(admin::ClusterFlags(), std::back_inserter(flags));
+  flags.push_back(config::OutputFormatFlag());
   flags.push_back(config::TimeoutFlag("How long --wait repeats them.", "1m"));
   return flags;
 }
 
-Result<check::Report> CheckCluster(AdminClient* client, bool all_namespaces) {
-  const Result<check::Facts> facts =
-      SurveyCluster(&client->api(), client->name_space(), all_namespaces);
+Result<check::Report> CheckCluster(admin::AdminClient* client,
+                                   bool all_namespaces) {
+  const Result<check::Facts> facts = admin::SurveyCluster(
+      &client->api(), client->name_space(), all_namespaces);
   if (!facts) return std::unexpected(facts.error());
   return check::Judge(*facts);
 }
@@ -56,8 +57,9 @@ std::string PendingChecks(const Result<check::Report>& report) {
 }
 
 // The first successful report, or the last one before `timeout`.
-Result<check::Report> AwaitChecks(AdminClient* client, bool all_namespaces,
-                                  bool strict, Duration timeout) {
+Result<check::Report> AwaitChecks(admin::AdminClient* client,
+                                  bool all_namespaces, bool strict,
+                                  Duration timeout) {
   const Deadline end{os::ReadClocks().instant, timeout};
   std::string announced;
   while (true) {
@@ -94,7 +96,7 @@ int RunCheck(const config::VerbCall& call) {
             "hazards",
         kExitUsage);
   }
-  const Result<OutputFormat> format = ReadOutputFormat(*flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   const Result<Duration> timeout =
       config::DurationFlag(*flags, "timeout", "1m");
@@ -104,7 +106,7 @@ int RunCheck(const config::VerbCall& call) {
     return config::Refuse("--timeout has no effect without --wait", kExitUsage);
   }
   auto client =
-      AdminClient::Open(*flags, call.environment, kCheckRequestTimeout);
+      admin::AdminClient::Open(*flags, call.environment, kCheckRequestTimeout);
   if (!client) return client.error();
   const bool strict = config::FlagIsOn(*flags, "strict");
   const Result<check::Report> report =
@@ -116,9 +118,9 @@ int RunCheck(const config::VerbCall& call) {
                           forbidden ? kExitForbidden : kExitUnreachable);
   }
   const std::string text =
-      *format == OutputFormat::kText
+      *format == config::OutputFormat::kText
           ? check::ReportText(*report)
-          : DocumentText(check::ReportJson(*report, strict), *format);
+          : config::DocumentText(check::ReportJson(*report, strict), *format);
   std::fputs(text.c_str(), stdout);
   return check::ExitCode(*report, strict);
 }

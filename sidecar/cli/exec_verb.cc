@@ -13,16 +13,11 @@
 #include <variant>
 #include <vector>
 
-#include "sidecar/cli/acquire_steps.h"
-#include "sidecar/cli/fence_preflight.h"
-#include "sidecar/cli/nested_exec.h"
-#include "sidecar/cli/output_format.h"
-#include "sidecar/cli/schedule_warnings.h"
-#include "sidecar/cli/test_fence.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/exec_settings.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/sidecar_address.h"
 #include "sidecar/config/unknown_variables.h"
 #include "sidecar/config/verb_flags.h"
@@ -39,8 +34,12 @@
 #include "sidecar/exec/process/options.h"
 #include "sidecar/exec/process/probe_state.h"
 #include "sidecar/exec/process/run_outcome.h"
-#include "sidecar/exec/process/terminal.h"
 #include "sidecar/exec/process/trial_files.h"
+#include "sidecar/exec/steps/acquire_steps.h"
+#include "sidecar/exec/steps/fence_preflight.h"
+#include "sidecar/exec/steps/nested_exec.h"
+#include "sidecar/exec/steps/schedule_warnings.h"
+#include "sidecar/exec/steps/test_fence.h"
 #include "sidecar/support/base/error.h"
 #include "sidecar/support/base/exit_code.h"
 #include "sidecar/support/base/instant.h"
@@ -49,6 +48,7 @@
 #include "sidecar/support/os/clock.h"
 #include "sidecar/support/os/program.h"
 #include "sidecar/support/os/signals.h"
+#include "sidecar/support/os/terminal.h"
 
 namespace tenure::cli {
 namespace {
@@ -124,14 +124,14 @@ Result<void> SetCommand(const ExecSettings& settings, const ParsedFlags& flags,
     held = locks->keys;
   }
   if (held.size() > 1) {
-    options->command =
-        NestedCommand(os::OwnProgram(), flags, {held.begin() + 1, held.end()},
-                      command, settings.UsesGroup() ? "lock" : "lease");
-    options->timeout_word = TimeoutWord(options->command);
+    options->command = steps::NestedCommand(
+        os::OwnProgram(), flags, {held.begin() + 1, held.end()}, command,
+        settings.UsesGroup() ? "lock" : "lease");
+    options->timeout_word = steps::TimeoutWord(options->command);
     return {};
   }
   options->command = std::move(command);
-  options->launcher = AcquireLauncher(settings, options->stop_signals);
+  options->launcher = steps::AcquireLauncher(settings, options->stop_signals);
   return OpenProbeState(settings, options);
 }
 
@@ -165,7 +165,7 @@ std::optional<exec::RunOutcome> FailedStart(const ExecSettings& settings,
     return exec::RunOutcome{exec::CannotRunCode(error),
                             exec::CannotRun(OneLine(name, 80), error)};
   }
-  if (ScheduleMayStart(settings, flags, environment, control_socket))
+  if (steps::ScheduleMayStart(settings, flags, environment, control_socket))
     return std::nullopt;
   return exec::RunOutcome{kExitOwnFailure, "its fence is missing or unusable"};
 }
@@ -218,7 +218,7 @@ int RunWithoutLease(const ExecSettings& settings,
 // A shell ends its script at Ctrl-C only if its command dies of it. It shows
 // the same code, 130. RunExec left the SIGINT pending; this unblocks it.
 int EndAsAShellExpects(int code, const os::SignalState& signals) {
-  if (code == kExitSignal + SIGINT && exec::TerminalGroup() != 0) {
+  if (code == kExitSignal + SIGINT && os::TerminalGroup() != 0) {
     os::GiveSignalsBack(signals);
   }
   return code;
@@ -253,7 +253,7 @@ int RunWithSidecar(const ExecSettings& settings, ParsedFlags flags,
   // With --once or --schedule, Ctrl-C must reach this process, because a run
   // that was told to stop is not recorded as done.
   if (options->waiting.once.empty() && !settings.job) {
-    options->terminal_group = exec::TerminalGroup();
+    options->terminal_group = os::TerminalGroup();
   }
   if (!settings.direct) {
     std::ranges::move(Warnings(environment),
@@ -291,14 +291,14 @@ ExecSettings SettingsOfFenceTest(ExecSettings settings) {
 
 int TestFence(const ExecSettings& settings, const ParsedFlags& flags,
               const Environment& environment, ExecOptions* options) {
-  const Result<OutputFormat> format = ReadOutputFormat(flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   Result<std::vector<std::string>> command;
   if (!settings.test_command.empty()) {
-    command = StepWords("--test-command", settings.test_command);
+    command = steps::StepWords("--test-command", settings.test_command);
   }
   if (!command) return config::Refuse(command.error().message, kExitUsage);
-  return RunFenceTest(
+  return steps::RunFenceTest(
       {settings.fences.front(), *format, settings.skipped_checks, *command,
        settings.UsesGroup() ? "" : options->control_socket,
        [&](std::optional<Duration> limit) {
@@ -427,7 +427,7 @@ int RunExec(const config::VerbCall& call) {
   if (settings->test_fence) {
     return TestFence(*settings, *flags, call.environment, &options);
   }
-  const ScheduleWarnings schedule = CheckSchedule(
+  const steps::ScheduleWarnings schedule = steps::CheckSchedule(
       *settings, call.environment, options.command, options.control_socket);
   std::ranges::copy(schedule.lines, std::back_inserter(options.warnings));
   options.failed_start = FailedStart(*settings, *flags, call.environment,

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/cli/admin_client.h"
-#include "sidecar/cli/exited_pod.h"
-#include "sidecar/cli/lease_list.h"
+#include "sidecar/admin/admin_client.h"
+#include "sidecar/admin/exited_pod.h"
+#include "sidecar/admin/lease_list.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/core/authority/authority_options.h"
@@ -37,7 +37,7 @@ std::vector<config::FlagSpec> FreeFlags() {
   std::vector<config::FlagSpec> flags{{"lease", 'l', "NAME",
                                        "Which lease; also TENURE_LEASE.",
                                        "none; it must be given"}};
-  std::ranges::move(ClusterFlags(), std::back_inserter(flags));
+  std::ranges::move(admin::ClusterFlags(), std::back_inserter(flags));
   flags.push_back(
       config::TimeoutFlag("How long to wait for the lease to expire.", "none"));
   return flags;
@@ -47,7 +47,7 @@ std::vector<config::FlagSpec> FreeFlags() {
 // release is conditional on the version read, so it cannot follow a renewal.
 class DeadHolderRelease {
  public:
-  DeadHolderRelease(AdminClient* client, Duration limit)
+  DeadHolderRelease(admin::AdminClient* client, Duration limit)
       : client_(client),
         label_("lease " + client->lease()),
         end_{os::ReadClocks().instant, limit} {}
@@ -85,7 +85,7 @@ class DeadHolderRelease {
 
   // The exit code if the record leaves nothing to release.
   std::optional<int> Observe(const LeaseRecord& record) {
-    if (!IsTenures(record)) {
+    if (!admin::IsTenures(record)) {
       return config::Refuse(label_ + " does not belong to Tenure", kExitUsage);
     }
     const bool first = seen_.presence() == Observation::Presence::kUnknown;
@@ -115,7 +115,7 @@ class DeadHolderRelease {
         client_->api().Send("GET", "/api/v1/namespaces/" +
                                        client_->name_space() + "/pods/" +
                                        PercentEncoded(PodOf(record.holder))));
-    return pod && PodHasExited(*pod, record.holder);
+    return pod && admin::PodHasExited(*pod, record.holder);
   }
 
   // The guard policy judges a write by the stored Lease, so the exemption needs
@@ -140,7 +140,7 @@ class DeadHolderRelease {
         !end_.Passed(os::ReadClocks().instant)) {
       return std::nullopt;
     }
-    return config::Refuse(error.message, CodeForError(error));
+    return config::Refuse(error.message, admin::CodeForError(error));
   }
 
   void RestoreGuard() const {
@@ -149,7 +149,7 @@ class DeadHolderRelease {
                          client_->RemovalCommand(kUnguardAnnotation));
   }
 
-  AdminClient* const client_;
+  admin::AdminClient* const client_;
   const std::string label_;
   const Deadline end_;
   Observation seen_{AuthorityOptions{}};
@@ -167,8 +167,8 @@ int RunFree(const config::VerbCall& call) {
           ? config::DurationFlag(*flags, "timeout", "0")
           : config::kNoLimit;
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  auto client = AdminClient::OpenToChange(*flags, call.environment,
-                                          std::chrono::seconds(15));
+  auto client = admin::AdminClient::OpenToChange(*flags, call.environment,
+                                                 std::chrono::seconds(15));
   if (!client) return client.error();
   return DeadHolderRelease(&*client, *limit).Run();
 }

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/cli/admin_client.h"
+#include "sidecar/admin/admin_client.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/core/authority/kernel/lease_record.h"
@@ -32,7 +32,7 @@ std::vector<FlagSpec> HandOverFlags() {
        "none; it must be given"},
       {"to", 0, "POD", "Which pod is to have it.",
        "any other that waits for it"}};
-  std::ranges::move(ClusterFlags(), std::back_inserter(flags));
+  std::ranges::move(admin::ClusterFlags(), std::back_inserter(flags));
   flags.push_back(
       config::TimeoutFlag("How long to wait for the new holder.", "1m"));
   return flags;
@@ -40,7 +40,7 @@ std::vector<FlagSpec> HandOverFlags() {
 
 class HandOverCommand {
  public:
-  HandOverCommand(AdminClient* client, std::string to, Duration limit)
+  HandOverCommand(admin::AdminClient* client, std::string to, Duration limit)
       : client_(client),
         lease_(client->lease()),
         to_(std::move(to)),
@@ -60,7 +60,8 @@ class HandOverCommand {
         });
     if (asked) return AwaitNext(before);
     if (!asked.error().message.empty()) {
-      return config::Refuse(asked.error().message, CodeForError(asked.error()));
+      return config::Refuse(asked.error().message,
+                            admin::CodeForError(asked.error()));
     }
     return ExplainNoRequest(before);
   }
@@ -99,7 +100,8 @@ class HandOverCommand {
       if (stop != signals.end()) return Withdraw("", kExitSignal + *stop);
       if (end_.Passed(os::ReadClocks().instant)) {
         if (now == nullptr) {
-          return Withdraw(read.error().message, CodeForError(read.error()));
+          return Withdraw(read.error().message,
+                          admin::CodeForError(read.error()));
         }
         return Withdraw(WhyNot(before, *now), kExitNotInTime);
       }
@@ -157,7 +159,7 @@ class HandOverCommand {
         kExitStandby);
   }
 
-  AdminClient* const client_;
+  admin::AdminClient* const client_;
   const std::string lease_;
   const std::string to_;
   const Deadline end_;
@@ -172,7 +174,7 @@ int RunHandOver(const config::VerbCall& call) {
   if (!flags) return flags.error();
   const Result<Duration> limit = config::Timeout(*flags, "1m");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  auto client = AdminClient::OpenToChange(
+  auto client = admin::AdminClient::OpenToChange(
       *flags, call.environment,
       std::min<Duration>(*limit, std::chrono::seconds(5)));
   if (!client) return client.error();

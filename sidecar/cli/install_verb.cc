@@ -13,8 +13,8 @@
 #include <system_error>
 
 #include "sidecar/cli/verbs.h"
+#include "sidecar/config/build_info.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/daemon/build_info.h"
 #include "sidecar/support/base/error.h"
 #include "sidecar/support/base/exit_code.h"
 #include "sidecar/support/os/descriptor.h"
@@ -72,7 +72,7 @@ int RunInstall(const config::VerbCall& call) {
   stat(path.c_str(), &installed);
   std::printf("installed %s (%.1f MB, tenure %s)\n", path.c_str(),
               static_cast<double>(installed.st_size) / 1e6,
-              daemon::BuildVersion());
+              config::BuildVersion());
   return kExitOk;
 }
 

@@ -3,14 +3,14 @@
 #include <system_error>
 #include <vector>
 
-#include "sidecar/daemon/embedded_server.h"
+#include "sidecar/kubernetes/cluster/embedded_server.h"
 #include "sidecar/support/base/exit_code.h"
 #include "sidecar/support/os/program.h"
 
 namespace tenure::cli {
 
 int BecomeLab(const std::string& verb, const config::VerbCall& call) {
-  const Result<std::string> found = daemon::FindLabProgram("tenure " + verb);
+  const Result<std::string> found = cluster::FindLabProgram("tenure " + verb);
   if (!found) return config::Refuse(found.error().message, kExitNotFound);
   const std::string& program = *found;
   std::vector<std::string> words = {program, verb};

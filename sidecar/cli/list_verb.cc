@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cli/admin_client.h"
-#include "sidecar/cli/lease_list.h"
-#include "sidecar/cli/output_format.h"
+#include "sidecar/admin/admin_client.h"
+#include "sidecar/admin/lease_list.h"
 #include "sidecar/cli/verbs.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/kubernetes/kube/lease_client.h"
@@ -25,8 +25,8 @@ using config::FlagSpec;
 std::vector<FlagSpec> ListFlags() {
   std::vector<FlagSpec> flags{
       {"all-namespaces", 'A', "", "The leases of all namespaces.", "false"}};
-  std::ranges::move(ClusterFlags(), std::back_inserter(flags));
-  flags.push_back(OutputFormatFlag());
+  std::ranges::move(admin::ClusterFlags(), std::back_inserter(flags));
+  flags.push_back(config::OutputFormatFlag());
   flags.push_back(config::TimeoutFlag("How long to wait for an answer.", "5s"));
   return flags;
 }
@@ -36,24 +36,27 @@ std::vector<FlagSpec> ListFlags() {
 int RunList(const config::VerbCall& call) {
   const auto flags = config::TakeFlags(call, ListFlags(), &ListHelp, 0);
   if (!flags) return flags.error();
-  const Result<OutputFormat> format = ReadOutputFormat(*flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  auto client = AdminClient::Open(*flags, call.environment, *limit);
+  auto client = admin::AdminClient::Open(*flags, call.environment, *limit);
   if (!client) return client.error();
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
   Result<std::vector<kube::NamedLease>> leases =
       client->leases().List(all ? "" : client->name_space());
   if (!leases) {
-    return config::Refuse(leases.error().message, CodeForError(leases.error()));
+    return config::Refuse(leases.error().message,
+                          admin::CodeForError(leases.error()));
   }
   std::erase_if(*leases, [](const kube::NamedLease& lease) {
-    return !IsTenures(lease.record);
+    return !admin::IsTenures(lease.record);
   });
   const WallTime now = os::ReadClocks().wall;
-  if (*format != OutputFormat::kText) {
-    std::fputs(DocumentText(LeasesJson(*leases, now), *format).c_str(), stdout);
+  if (*format != config::OutputFormat::kText) {
+    std::fputs(
+        config::DocumentText(admin::LeasesJson(*leases, now), *format).c_str(),
+        stdout);
   } else if (leases->empty()) {
     config::PrintProblem("no lease of Tenure in " +
                          (all ? "any namespace"
@@ -61,10 +64,10 @@ int RunList(const config::VerbCall& call) {
                                     "; -A lists all namespaces") +
                          "; `tenure locks` lists groups");
   } else {
-    std::fputs(LeaseTable(*leases, all, now).c_str(), stdout);
+    std::fputs(admin::LeaseTable(*leases, all, now).c_str(), stdout);
     // Standard output stays a table, and comes first.
     config::FlushOutput();
-    for (const std::string& line : RolloutAdvice(*leases))
+    for (const std::string& line : admin::RolloutAdvice(*leases))
       config::PrintProblem(line);
   }
   return kExitOk;

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cli/admin_client.h"
-#include "sidecar/cli/group_listing.h"
-#include "sidecar/cli/lock_list.h"
-#include "sidecar/cli/output_format.h"
+#include "sidecar/admin/admin_client.h"
+#include "sidecar/admin/group_listing.h"
+#include "sidecar/admin/lock_list.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/core/group/api.h"
 #include "sidecar/kubernetes/kube/group_codec.h"
@@ -26,9 +26,9 @@ std::vector<config::FlagSpec> LocksFlags() {
   std::vector<config::FlagSpec> flags{
       {"group", 0, "NAME", "Only this group.", "all groups"},
       {"all-namespaces", 'A', "", "The groups of all namespaces.", "false"}};
-  std::ranges::move(ClusterFlags(), std::back_inserter(flags));
-  flags.push_back(EmbeddedFlag());
-  flags.push_back(OutputFormatFlag());
+  std::ranges::move(admin::ClusterFlags(), std::back_inserter(flags));
+  flags.push_back(admin::EmbeddedFlag());
+  flags.push_back(config::OutputFormatFlag());
   flags.push_back(config::TimeoutFlag("How long to wait for an answer.", "5s"));
   return flags;
 }
@@ -38,30 +38,33 @@ std::vector<config::FlagSpec> LocksFlags() {
 int RunLocks(const config::VerbCall& call) {
   const auto flags = config::TakeFlags(call, LocksFlags(), &LocksHelp, 0);
   if (!flags) return flags.error();
-  const Result<OutputFormat> format = ReadOutputFormat(*flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  const Result<std::string> group = ReadGroupFlag(*flags);
+  const Result<std::string> group = admin::ReadGroupFlag(*flags);
   if (!group) return config::Refuse(group.error().message, kExitUsage);
-  auto client = AdminClient::Open(*flags, call.environment, *limit);
+  auto client = admin::AdminClient::Open(*flags, call.environment, *limit);
   if (!client) return client.error();
   const bool all = config::FlagIsOn(*flags, "all-namespaces");
   const std::string name_space = all ? "" : client->name_space();
   kube::ApiClient* const api = &client->api();
-  Result<std::vector<ListedGroup>> groups =
-      ListGroups(kube::kGroupLabel, name_space, *group, api);
+  Result<std::vector<admin::ListedGroup>> groups =
+      admin::ListGroups(kube::kGroupLabel, name_space, *group, api);
   if (!groups) {
-    return config::Refuse(groups.error().message, CodeForError(groups.error()));
+    return config::Refuse(groups.error().message,
+                          admin::CodeForError(groups.error()));
   }
   // The records of jobs outlast all members.
-  std::erase_if(*groups, [](const ListedGroup& listed) {
-    return std::ranges::all_of(listed.leases, &IsJobLease,
+  std::erase_if(*groups, [](const admin::ListedGroup& listed) {
+    return std::ranges::all_of(listed.leases, &admin::IsJobLease,
                                &group::Object::name);
   });
   const WallTime now = os::ReadClocks().wall;
-  if (*format != OutputFormat::kText) {
-    std::fputs(DocumentText(LocksJson(*groups, now), *format).c_str(), stdout);
+  if (*format != config::OutputFormat::kText) {
+    std::fputs(
+        config::DocumentText(admin::LocksJson(*groups, now), *format).c_str(),
+        stdout);
     return kExitOk;
   }
   if (groups->empty()) {
@@ -72,15 +75,15 @@ int RunLocks(const config::VerbCall& call) {
                                     "; -A lists all namespaces") +
                          (config::FlagIsOn(*flags, "embedded")
                               ? ""
-                              : "; " + std::string(kEmbeddedNotListed)));
+                              : "; " + std::string(admin::kEmbeddedNotListed)));
   } else {
-    std::fputs(LockTables(*groups, all, now).c_str(), stdout);
+    std::fputs(admin::LockTables(*groups, all, now).c_str(), stdout);
     std::fflush(stdout);
-    for (const std::string& note : GroupNotes(*groups, all, now)) {
+    for (const std::string& note : admin::GroupNotes(*groups, all, now)) {
       config::PrintProblem(note);
     }
   }
-  for (const std::string& note : FullQuotaNotes(name_space, api)) {
+  for (const std::string& note : admin::FullQuotaNotes(name_space, api)) {
     config::PrintProblem(note);
   }
   return kExitOk;

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cli/admin_client.h"
-#include "sidecar/cli/group_listing.h"
+#include "sidecar/admin/admin_client.h"
+#include "sidecar/admin/group_listing.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/verb_flags.h"
@@ -31,13 +31,13 @@ std::vector<config::FlagSpec> OffsetFlags() {
        "The highest generation of any of its locks and shards in your store. "
        "Required.",
        ""}};
-  std::ranges::move(ClusterFlags(), std::back_inserter(flags));
+  std::ranges::move(admin::ClusterFlags(), std::back_inserter(flags));
   flags.push_back(config::TimeoutFlag("How long to wait for an answer.", "5s"));
   return flags;
 }
 
 // S16: no later record gets a lower generation, before the offset is added.
-Result<std::int64_t> CurrentGeneration(AdminClient* client) {
+Result<std::int64_t> CurrentGeneration(admin::AdminClient* client) {
   const Result<std::string> body = kube::ResponseBody(
       "list leases",
       client->api().Send("GET",
@@ -49,10 +49,10 @@ Result<std::int64_t> CurrentGeneration(AdminClient* client) {
 }
 
 // The highest offset with which a member can still grant.
-std::int64_t OffsetInUse(const std::vector<ListedGroup>& groups,
+std::int64_t OffsetInUse(const std::vector<admin::ListedGroup>& groups,
                          std::int64_t current) {
   std::int64_t highest = 0;
-  for (const ListedGroup& listed : groups) {
+  for (const admin::ListedGroup& listed : groups) {
     for (const group::Object& lease : listed.leases) {
       const std::int64_t offset = lease.generation_offset.value_or(0);
       if (offset < kMaxGeneration - current)
@@ -63,8 +63,8 @@ std::int64_t OffsetInUse(const std::vector<ListedGroup>& groups,
 }
 
 Result<std::int64_t> Offset(const std::string& group, std::int64_t token,
-                            AdminClient* client) {
-  const Result<std::vector<ListedGroup>> groups = ListGroups(
+                            admin::AdminClient* client) {
+  const Result<std::vector<admin::ListedGroup>> groups = admin::ListGroups(
       kube::kGroupLabel, client->name_space(), group, &client->api());
   if (!groups) return std::unexpected(groups.error());
   const Result<std::int64_t> current = CurrentGeneration(client);
@@ -80,7 +80,7 @@ int RunOffset(const config::VerbCall& call) {
   if (!flags) return flags.error();
   const Result<Duration> limit = config::Timeout(*flags, "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
-  const Result<std::string> group = ReadGroupFlag(*flags);
+  const Result<std::string> group = admin::ReadGroupFlag(*flags);
   if (!group) return config::Refuse(group.error().message, kExitUsage);
   if (group->empty() || !flags->given.contains("token")) {
     return config::Refuse(
@@ -93,11 +93,12 @@ int RunOffset(const config::VerbCall& call) {
   if (!token) {
     return config::Refuse("--token: " + token.error().message, kExitUsage);
   }
-  auto client = AdminClient::Open(*flags, call.environment, *limit);
+  auto client = admin::AdminClient::Open(*flags, call.environment, *limit);
   if (!client) return client.error();
   const Result<std::int64_t> offset = Offset(*group, *token, &*client);
   if (!offset) {
-    return config::Refuse(offset.error().message, CodeForError(offset.error()));
+    return config::Refuse(offset.error().message,
+                          admin::CodeForError(offset.error()));
   }
   std::puts(std::to_string(*offset).c_str());
   return kExitOk;

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/cli/sidecar_answer.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/sidecar_address.h"
+#include "sidecar/config/sidecar_answer.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/core/authority/kernel/generation.h"
 #include "sidecar/core/status/lease_status.h"
@@ -113,7 +113,7 @@ class Releasing {
   // Why the release is not complete; "" if it is. The term ends when the
   // release is sent, but until the API server confirms it the Lease names this
   // sidecar, and nobody else may take it.
-  static std::string Rest(const SidecarAnswer& answer,
+  static std::string Rest(const config::SidecarAnswer& answer,
                           const std::string& generation) {
     const Result<status::LeaseStatus> now = answer.summary.OneLease();
     // Several slots: none of them is held any more.
@@ -131,9 +131,9 @@ class Releasing {
   int AwaitEnd(const std::string& generation) const {
     std::string rest = "still held";
     while (Left() > Duration{0}) {
-      const Result<SidecarAnswer> got =
-          AskSidecar(question_.address, "/v1/generation" + question_.query,
-                     std::max(Left(), kLeast), "Tenure-Look: yes");
+      const Result<config::SidecarAnswer> got = config::AskSidecar(
+          question_.address, "/v1/generation" + question_.query,
+          std::max(Left(), kLeast), "Tenure-Look: yes");
       if (!got) return config::Refuse(got.error().message, kExitUnreachable);
       rest = Rest(*got, generation);
       if (rest.empty()) {

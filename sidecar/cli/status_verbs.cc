@@ -9,17 +9,17 @@
 #include <vector>
 
 #include "sidecar/cli/live_view.h"
-#include "sidecar/cli/output_format.h"
-#include "sidecar/cli/sidecar_answer.h"
-#include "sidecar/cli/status_summary.h"
 #include "sidecar/cli/status_watch.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/config/sidecar_address.h"
+#include "sidecar/config/sidecar_answer.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/core/status/lease_status.h"
+#include "sidecar/core/status/status_summary.h"
 #include "sidecar/exec/probe/command_probe.h"
 #include "sidecar/exec/probe/start_hook.h"
 #include "sidecar/support/base/error.h"
@@ -37,7 +37,7 @@ constexpr std::uint16_t kProbePort = 7422;
 
 std::vector<FlagSpec> AskFlags() {
   std::vector<FlagSpec> flags = config::QuestionFlags();
-  flags.push_back(OutputFormatFlag());
+  flags.push_back(config::OutputFormatFlag());
   return flags;
 }
 
@@ -74,25 +74,26 @@ std::vector<FlagSpec> ProbeFlags() {
 
 struct Asked : config::Question {
   std::string headers;
-  OutputFormat format = OutputFormat::kText;
+  config::OutputFormat format = config::OutputFormat::kText;
 };
 
 Result<Asked> ReadAsked(const ParsedFlags& flags,
                         const config::Environment& environment) {
   Result<config::Question> question = config::ReadQuestion(flags, environment);
   if (!question) return std::unexpected(question.error());
-  const Result<OutputFormat> format = ReadOutputFormat(flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(flags);
   if (!format) return std::unexpected(format.error());
-  return Asked{*std::move(question),
-               PollHeaders(environment, *format != OutputFormat::kText),
-               *format};
+  return Asked{
+      *std::move(question),
+      config::PollHeaders(environment, *format != config::OutputFormat::kText),
+      *format};
 }
 
 // Asks, prints, and gives the exit code.
 int AskOnce(const Asked& question, const std::string& target,
-            const std::function<void(const SidecarAnswer&)>& print) {
-  const Result<SidecarAnswer> answer =
-      AskSidecar(question.address, target, question.limit, question.headers);
+            const std::function<void(const config::SidecarAnswer&)>& print) {
+  const Result<config::SidecarAnswer> answer = config::AskSidecar(
+      question.address, target, question.limit, question.headers);
   if (answer) {
     print(*answer);
     return answer->summary.exit_code;
@@ -115,9 +116,10 @@ int ReportStopping(const ParsedFlags& flags,
   return answer->status == 200 ? kExitOk : 1;
 }
 
-void PrintGeneration(const Asked& question, const StatusSummary& summary) {
-  if (question.format != OutputFormat::kText) {
-    std::fputs(Formatted(summary, question.format).c_str(), stdout);
+void PrintGeneration(const Asked& question,
+                     const status::StatusSummary& summary) {
+  if (question.format != config::OutputFormat::kText) {
+    std::fputs(config::Formatted(summary, question.format).c_str(), stdout);
   } else if (summary.exit_code == kExitHeld) {
     const Result<status::LeaseStatus> lease = summary.OneLease();
     std::printf("%s\n", lease ? std::to_string(lease->generation).c_str() : "");
@@ -128,13 +130,14 @@ void PrintGeneration(const Asked& question, const StatusSummary& summary) {
 
 // On a terminal a view of one lease; else a line for each.
 void PrintStatus(const Asked& question, const config::Environment& environment,
-                 const SidecarAnswer& answer) {
-  const auto style = question.format == OutputFormat::kText
+                 const config::SidecarAnswer& answer) {
+  const auto style = question.format == config::OutputFormat::kText
                          ? TerminalStyle(environment)
                          : std::nullopt;
   const Result<status::LeaseStatus> lease = answer.summary.OneLease();
   if (!style || !lease) {
-    std::fputs(Formatted(answer.summary, question.format).c_str(), stdout);
+    std::fputs(config::Formatted(answer.summary, question.format).c_str(),
+               stdout);
     return;
   }
   LiveView view(*style);
@@ -153,7 +156,7 @@ int RunStatus(const config::VerbCall& call) {
     return WatchStatus(*question, question->format, call.environment);
   }
   return AskOnce(*question, "/v1/status" + question->query,
-                 [&](const SidecarAnswer& answer) {
+                 [&](const config::SidecarAnswer& answer) {
                    PrintStatus(*question, call.environment, answer);
                  });
 }
@@ -180,7 +183,7 @@ int RunGeneration(const config::VerbCall& call) {
     return WatchGeneration(*question, question->format);
   }
   return AskOnce(*question, "/v1/generation" + question->query,
-                 [&](const SidecarAnswer& answer) {
+                 [&](const config::SidecarAnswer& answer) {
                    PrintGeneration(*question, answer.summary);
                  });
 }
@@ -211,7 +214,7 @@ int RunProbe(const config::VerbCall& call) {
     return config::Refuse(
         "expected ready, live or startup, found \"" + which + "\"", kExitUsage);
   }
-  const Result<OutputFormat> format = ReadOutputFormat(*flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
   const Result<Duration> limit = config::Timeout(*flags, hook ? "30s" : "5s");
   if (!limit) return config::Refuse(limit.error().message, kExitUsage);
@@ -229,16 +232,16 @@ int RunProbe(const config::VerbCall& call) {
     probe::WaitForSidecarStart(*port, *limit);
     return kExitOk;
   }
-  if (*format == OutputFormat::kYaml) {
+  if (*format == config::OutputFormat::kYaml) {
     return config::Refuse("--output: expected text or json, found \"yaml\"",
                           kExitUsage);
   }
-  const Result<http::Answer> got =
-      http::Ask({"", *port, "--probe-port"},
-                {.target = "/" + which + "z",
-                 .accept = *format == OutputFormat::kJson ? "application/json"
-                                                          : "text/plain"},
-                *limit);
+  const Result<http::Answer> got = http::Ask(
+      {"", *port, "--probe-port"},
+      {.target = "/" + which + "z",
+       .accept = *format == config::OutputFormat::kJson ? "application/json"
+                                                        : "text/plain"},
+      *limit);
   if (!got) return config::Refuse(got.error().message, kExitUnreachable);
   std::fputs(got->body.c_str(), got->status == 200 ? stdout : stderr);
   return got->status == 200 ? 0 : 1;

@@ -12,10 +12,10 @@
 #include <string>
 
 #include "sidecar/cli/live_view.h"
-#include "sidecar/cli/output_format.h"
-#include "sidecar/cli/sidecar_answer.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/settings.h"
 #include "sidecar/config/sidecar_address.h"
+#include "sidecar/config/sidecar_answer.h"
 #include "sidecar/config/standard_output.h"
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/core/status/lease_status.h"
@@ -39,7 +39,7 @@ constexpr Duration kLook = std::chrono::milliseconds(100);
 struct AnswerWatch {
   std::string route;  // "/v1/status" or "/v1/generation"
   // Returns false if stdout is gone. An error (a bad answer) ends the watch.
-  std::function<Result<bool>(const SidecarAnswer& answer)> take;
+  std::function<Result<bool>(const config::SidecarAnswer& answer)> take;
   // Called before the watch prints an error, if any event had arrived.
   std::function<void()> lost = [] {};
   http::Tick tick;
@@ -48,7 +48,7 @@ struct AnswerWatch {
 // Watches until stdout or the sidecar is gone. Returns the exit code.
 int WatchAnswers(const config::Question& question, const AnswerWatch& watch) {
   // Ask once first: a sidecar that is stopped would never send an event.
-  const Result<SidecarAnswer> first = AskSidecar(
+  const Result<config::SidecarAnswer> first = config::AskSidecar(
       question.address, watch.route + question.query, question.limit);
   if (!first && first.error().code != ErrorCode::kInvalidArgument) {
     return config::Refuse(first.error().message, kExitUnreachable);
@@ -58,8 +58,8 @@ int WatchAnswers(const config::Question& question, const AnswerWatch& watch) {
   const auto on_event = [&](const std::string&) {
     answered = true;
     // S1: an event is only a cue to ask.
-    const Result<SidecarAnswer> answer =
-        AskSidecar(question.address, watch.route + question.query, kAskLimit);
+    const Result<config::SidecarAnswer> answer = config::AskSidecar(
+        question.address, watch.route + question.query, kAskLimit);
     const Result<bool> more =
         answer ? watch.take(*answer) : std::unexpected(answer.error());
     if (more) return *more;
@@ -83,9 +83,10 @@ int WatchAnswers(const config::Question& question, const AnswerWatch& watch) {
 }
 
 // As one of several documents. False: the output is gone.
-bool PrintDocument(const StatusSummary& summary, OutputFormat format) {
-  if (format == OutputFormat::kYaml) std::fputs("---\n", stdout);
-  std::fputs(Formatted(summary, format).c_str(), stdout);
+bool PrintDocument(const status::StatusSummary& summary,
+                   config::OutputFormat format) {
+  if (format == config::OutputFormat::kYaml) std::fputs("---\n", stdout);
+  std::fputs(config::Formatted(summary, format).c_str(), stdout);
   return config::FlushOutput();
 }
 
@@ -109,20 +110,21 @@ bool IsUtf8(const Environment& environment) {
 
 class StatusWatch {
  public:
-  StatusWatch(OutputFormat format, std::optional<ViewStyle> view)
+  StatusWatch(config::OutputFormat format, std::optional<ViewStyle> view)
       : format_(format) {
     if (view) view_.emplace(*view);
   }
 
   int Run(const config::Question& question) {
     return WatchAnswers(
-        question, {.route = "/v1/status",
-                   .take = [this](const SidecarAnswer& a) { return Take(a); },
-                   .tick = http::Tick{kRedraw, [this] { Redraw(); }}});
+        question,
+        {.route = "/v1/status",
+         .take = [this](const config::SidecarAnswer& a) { return Take(a); },
+         .tick = http::Tick{kRedraw, [this] { Redraw(); }}});
   }
 
  private:
-  Result<bool> Take(const SidecarAnswer& answer) {
+  Result<bool> Take(const config::SidecarAnswer& answer) {
     if (!view_) return PrintDocument(answer.summary, format_);
     const Result<status::LeaseStatus> lease = answer.summary.OneLease();
     if (!lease) return std::unexpected(lease.error());
@@ -152,7 +154,7 @@ class StatusWatch {
     config::FlushOutput();
   }
 
-  const OutputFormat format_;
+  const config::OutputFormat format_;
   std::optional<LiveView> view_;
   std::ptrdiff_t lines_ = 0;
   ViewSize drawn_for_;
@@ -160,18 +162,19 @@ class StatusWatch {
 
 class GenerationWatch {
  public:
-  explicit GenerationWatch(OutputFormat format) : format_(format) {}
+  explicit GenerationWatch(config::OutputFormat format) : format_(format) {}
 
   int Run(const config::Question& question) {
     return WatchAnswers(
-        question, {"/v1/generation",
-                   [this](const SidecarAnswer& answer) { return Take(answer); },
-                   [this] { Lost(); }, http::Tick{kLook, [this] { Age(); }}});
+        question,
+        {"/v1/generation",
+         [this](const config::SidecarAnswer& answer) { return Take(answer); },
+         [this] { Lost(); }, http::Tick{kLook, [this] { Age(); }}});
   }
 
  private:
-  Result<bool> Take(const SidecarAnswer& answer) {
-    if (format_ != OutputFormat::kText) {
+  Result<bool> Take(const config::SidecarAnswer& answer) {
+    if (format_ != config::OutputFormat::kText) {
       return PrintDocument(answer.summary, format_);
     }
     const Result<status::LeaseStatus> lease = answer.summary.OneLease();
@@ -185,7 +188,7 @@ class GenerationWatch {
 
   // Without an answer the state is uncertain.
   void Lost() {
-    if (format_ == OutputFormat::kText) Tell("uncertain");
+    if (format_ == config::OutputFormat::kText) Tell("uncertain");
   }
 
   void Age() {
@@ -203,7 +206,7 @@ class GenerationWatch {
     return config::FlushOutput();
   }
 
-  const OutputFormat format_;
+  const config::OutputFormat format_;
   std::string line_;  // the last that was told
   Instant as_of_;
   Duration held_for_{0};  // from then
@@ -222,14 +225,15 @@ std::optional<ViewStyle> TerminalStyle(const Environment& environment) {
                    {.columns = TerminalSize().columns}};
 }
 
-int WatchStatus(const config::Question& question, OutputFormat format,
+int WatchStatus(const config::Question& question, config::OutputFormat format,
                 const Environment& environment) {
-  const bool drawn = format == OutputFormat::kText;
+  const bool drawn = format == config::OutputFormat::kText;
   return StatusWatch(format, drawn ? TerminalStyle(environment) : std::nullopt)
       .Run(question);
 }
 
-int WatchGeneration(const config::Question& question, OutputFormat format) {
+int WatchGeneration(const config::Question& question,
+                    config::OutputFormat format) {
   return GenerationWatch(format).Run(question);
 }
 

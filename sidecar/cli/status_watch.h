@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "sidecar/cli/live_view.h"
-#include "sidecar/cli/output_format.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/sidecar_address.h"
 
 namespace tenure::cli {
@@ -22,12 +22,13 @@ std::optional<ViewStyle> TerminalStyle(const config::Environment& environment);
 // Until a signal ends the process, or the sidecar is gone: the exit code then.
 // The limit of `question` is for the first answer: what follows comes when
 // something changes, so a silence after it says nothing.
-int WatchStatus(const config::Question& question, OutputFormat format,
+int WatchStatus(const config::Question& question, config::OutputFormat format,
                 const config::Environment& environment);
 
 // The same. As text a line for each change: the generation, or standby, or
 // uncertain, that also when what was answered has run out (S1).
-int WatchGeneration(const config::Question& question, OutputFormat format);
+int WatchGeneration(const config::Question& question,
+                    config::OutputFormat format);
 
 }  // namespace tenure::cli
 

@@ -8,15 +8,15 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/cli/acquire_steps.h"
 #include "sidecar/cli/lab_program.h"
-#include "sidecar/cli/output_format.h"
 #include "sidecar/cli/table_export.h"
+#include "sidecar/config/build_info.h"
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/load_settings.h"
+#include "sidecar/config/output_format.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/daemon/build_info.h"
+#include "sidecar/exec/steps/acquire_steps.h"
 #include "sidecar/support/base/exit_code.h"
 
 namespace tenure::cli {
@@ -158,9 +158,9 @@ int RunCommandLine(std::vector<std::string> arguments,
     arguments.erase(arguments.begin());
     return RunCompleteLine({std::move(arguments), environment});
   }
-  if (name == kAcquireStepsVerb) {
+  if (name == steps::kAcquireStepsVerb) {
     arguments.erase(arguments.begin());
-    return RunAcquireSteps({std::move(arguments), environment});
+    return steps::RunAcquireSteps({std::move(arguments), environment});
   }
   const Verb* verb = FindVerb(name);
   if (verb == nullptr) return RefuseVerb(name);
@@ -170,25 +170,26 @@ int RunCommandLine(std::vector<std::string> arguments,
 
 int RunVersion(const config::VerbCall& call) {
   const auto flags =
-      config::TakeFlags(call, {OutputFormatFlag()}, &VersionHelp, 0);
+      config::TakeFlags(call, {config::OutputFormatFlag()}, &VersionHelp, 0);
   if (!flags) return flags.error();
-  const Result<OutputFormat> format = ReadOutputFormat(*flags);
+  const Result<config::OutputFormat> format = config::ReadOutputFormat(*flags);
   if (!format) return config::Refuse(format.error().message, kExitUsage);
-  if (*format == OutputFormat::kText) {
-    std::printf("tenure %s (%s)\n", daemon::BuildVersion(),
-                daemon::BuildRevision());
+  if (*format == config::OutputFormat::kText) {
+    std::printf("tenure %s (%s)\n", config::BuildVersion(),
+                config::BuildRevision());
   } else {
     const std::string json = std::string(R"({"version":")") +
-                             daemon::BuildVersion() + R"(","revision":")" +
-                             daemon::BuildRevision() + "\"}\n";
-    std::fputs(DocumentText(json, *format).c_str(), stdout);
+                             config::BuildVersion() + R"(","revision":")" +
+                             config::BuildRevision() + "\"}\n";
+    std::fputs(config::DocumentText(json, *format).c_str(), stdout);
   }
   return kExitOk;
 }
 
 config::VerbHelp VersionHelp() {
   return config::HelpText("version [FLAGS]", "Prints the version.\n",
-                          {OutputFormatFlag()}, "  tenure version -o json\n");
+                          {config::OutputFormatFlag()},
+                          "  tenure version -o json\n");
 }
 
 int RunHelp(const config::VerbCall& call) {

@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/cli/sidecar_answer.h"
-#include "sidecar/cli/status_summary.h"
 #include "sidecar/cli/verbs.h"
 #include "sidecar/config/flag_parser.h"
 #include "sidecar/config/sidecar_address.h"
+#include "sidecar/config/sidecar_answer.h"
 #include "sidecar/config/verb_flags.h"
+#include "sidecar/core/status/status_summary.h"
 #include "sidecar/support/base/deadline.h"
 #include "sidecar/support/base/error.h"
 #include "sidecar/support/base/exit_code.h"
@@ -80,7 +80,7 @@ class StateWait {
           answered = true;
           reached_ = os::ReadClocks().instant;
           unreachable_.clear();
-          const auto told = Summarize(document, Duration{});
+          const auto told = status::Summarize(document, Duration{});
           return !told || !Matches(*told);
         });
     // S1: an event is only a cue to ask.
@@ -100,7 +100,7 @@ class StateWait {
 
   // /v1/generation, because without a lease it answers for the held slot.
   std::optional<int> AskOnce(Duration pause_after) {
-    const Result<SidecarAnswer> answer = AskSidecar(
+    const Result<config::SidecarAnswer> answer = config::AskSidecar(
         question_.address, "/v1/generation" + question_.query,
         std::min(kAnswerLimit, std::max(Left(), Duration(kReconnect))),
         headers_);
@@ -130,7 +130,7 @@ class StateWait {
     return std::nullopt;
   }
 
-  bool Matches(const StatusSummary& summary) {
+  bool Matches(const status::StatusSummary& summary) {
     situation_ = summary.text.substr(0, summary.text.find('\n'));
     return summary.exit_code == wanted_;
   }
@@ -172,7 +172,7 @@ int RunWait(const config::VerbCall& call) {
   if (!question) return config::Refuse(question.error().message, kExitUsage);
   // To wait for standby is no demand for the lease.
   StateWait wait(*question,
-                 state == "held" ? PollHeaders(call.environment, false)
+                 state == "held" ? config::PollHeaders(call.environment, false)
                                  : "Tenure-Look: yes",
                  state == "held" ? kExitHeld : kExitStandby);
   const bool once =

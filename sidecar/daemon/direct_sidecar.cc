@@ -73,7 +73,7 @@ Result<std::string> MakeFolder(const Environment& environment) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(kExitConfiguration);
   os::GiveSignalsBack(signals);
-  const int code = RunSidecar(setup, environment, Caller::kDirectExec);
+  const int code = RunSidecar(setup, environment, cluster::Caller::kDirectExec);
   std::fflush(stderr);
   ::_exit(code);
 }

@@ -8,8 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "sidecar/config/build_info.h"
 #include "sidecar/core/status/reason_text.h"
-#include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/coordinator/driver.h"
 #include "sidecar/daemon/coordinator/group_loop.h"
 #include "sidecar/daemon/coordinator/loop.h"
@@ -155,7 +155,7 @@ class RunningGroup : public GroupRuntime, Recorder {
 
  private:
   static std::string UserAgent() {
-    return std::string("tenure/") + BuildVersion();
+    return std::string("tenure/") + config::BuildVersion();
   }
 
   bool HoldsGrants() const {

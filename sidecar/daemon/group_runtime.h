@@ -10,10 +10,10 @@
 #include <string>
 
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/daemon/coordinator/group_port.h"
 #include "sidecar/daemon/report/reporter.h"
 #include "sidecar/daemon/telemetry/telemetry.h"
 #include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 #include "sidecar/support/base/error.h"
 
 namespace tenure::daemon {

@@ -14,18 +14,14 @@
 #include <utility>
 #include <vector>
 
+#include "sidecar/config/build_info.h"
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/sidecar_setup.h"
 #include "sidecar/config/verb_flags.h"
-#include "sidecar/daemon/access_choice.h"
-#include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/coordinator/driver.h"
-#include "sidecar/daemon/coordinator/lease_store.h"
-#include "sidecar/daemon/coordinator/lease_watch.h"
 #include "sidecar/daemon/coordinator/loop.h"
 #include "sidecar/daemon/coordinator/recorder.h"
 #include "sidecar/daemon/coordinator/snapshot_board.h"
-#include "sidecar/daemon/embedded_mark.h"
 #include "sidecar/daemon/group_runtime.h"
 #include "sidecar/daemon/new_lease_wait.h"
 #include "sidecar/daemon/open_files.h"
@@ -39,8 +35,12 @@
 #include "sidecar/daemon/terminal.h"
 #include "sidecar/daemon/termination.h"
 #include "sidecar/kubernetes/access/tls_context.h"
+#include "sidecar/kubernetes/cluster/access_choice.h"
+#include "sidecar/kubernetes/cluster/embedded_mark.h"
 #include "sidecar/kubernetes/kube/lease_transport.h"
 #include "sidecar/kubernetes/kube/watch_stream.h"
+#include "sidecar/kubernetes/ports/lease_store.h"
+#include "sidecar/kubernetes/ports/lease_watch.h"
 #include "sidecar/support/base/error.h"
 #include "sidecar/support/base/exit_code.h"
 #include "sidecar/support/base/instant.h"
@@ -78,8 +78,8 @@ telemetry::TelemetryOptions LogsAndMetrics(const SidecarSetup& setup,
   options.color = ChooseColor(setup.settings, environment, terminal);
   options.name_space = name_space;
   options.identity = identity;
-  options.version = BuildVersion();
-  options.revision = BuildRevision();
+  options.version = config::BuildVersion();
+  options.revision = config::BuildRevision();
   options.client_go_alias = setup.settings.client_go_metric_alias;
   options.slots = setup.policy == LeaseSetPolicy::kAny;
   return options;
@@ -168,7 +168,7 @@ server::LocalServerOptions Surface(const SidecarSetup& setup,
 }
 
 report::ReporterOptions Reports(const SidecarSetup& setup,
-                                const OpenedAccess& access,
+                                const cluster::OpenedAccess& access,
                                 const std::string& identity) {
   const std::string own = access.pod_namespace.empty()
                               ? access.source->Current()->default_namespace
@@ -185,7 +185,7 @@ report::ReporterOptions Reports(const SidecarSetup& setup,
   options.source.pod_namespace = own.empty() ? access.name_space : own;
   options.source.lease_namespace = access.name_space;
   options.group = setup.settings.group;
-  options.user_agent = std::string("tenure/") + BuildVersion();
+  options.user_agent = std::string("tenure/") + config::BuildVersion();
   options.jitter_seed = os::ReadEntropy()[0];
   return options;
 }
@@ -220,7 +220,7 @@ class Recorders : public Recorder {
 class Sidecar {
  public:
   Sidecar(const SidecarSetup& setup, const Environment& environment,
-          OpenedAccess access)
+          cluster::OpenedAccess access)
       : setup_(setup),
         access_(std::move(access)),
         name_space_(access_.name_space),
@@ -277,8 +277,8 @@ class Sidecar {
     if (!server) return std::unexpected(server.error());
     server_ = *std::move(server);
     if (setup_.settings.embedded) {
-      status_mark_ = MarkAsEmbedded(server_->status_socket());
-      control_mark_ = MarkAsEmbedded(server_->control_socket());
+      status_mark_ = cluster::MarkAsEmbedded(server_->status_socket());
+      control_mark_ = cluster::MarkAsEmbedded(server_->control_socket());
     }
     return {};
   }
@@ -288,7 +288,7 @@ class Sidecar {
     const StartFacts facts{setup_,
                            name_space_,
                            identity_,
-                           DescribeAccess(*apis),
+                           cluster::DescribeAccess(*apis),
                            access_.embedded.get() >= 0,
                            server_->status_port(),
                            server_->probe_port(),
@@ -395,7 +395,7 @@ class Sidecar {
   }
 
   std::vector<DriverLease> Lanes() {
-    const std::string agent = std::string("tenure/") + BuildVersion();
+    const std::string agent = std::string("tenure/") + config::BuildVersion();
     const auto tls =
         std::make_shared<access::TlsMaterial>([this] { ReleaseMemoryLater(); });
     std::vector<DriverLease> lanes;
@@ -426,7 +426,7 @@ class Sidecar {
   }
 
   const SidecarSetup& setup_;
-  const OpenedAccess access_;
+  const cluster::OpenedAccess access_;
   const std::string name_space_;
   const std::string identity_;
   SnapshotBoard board_;
@@ -449,7 +449,7 @@ class Sidecar {
 }  // namespace
 
 int RunSidecar(const SidecarSetup& setup, const Environment& environment,
-               Caller caller) {
+               cluster::Caller caller) {
   Termination termination;
   const auto refuse = [](const Error& error) {
     for (const std::string& line : Split(error.message, '\n')) {
@@ -462,10 +462,11 @@ int RunSidecar(const SidecarSetup& setup, const Environment& environment,
           (setup.settings.group.empty() ? 0 : kLeasesLikeAGroup),
       std::int64_t{server::kGrantListeners} * server::kGrantConnections);
   if (!files) return refuse(files.error());
-  const Result<void> meant = CheckClusterIsMeant(setup.settings, environment);
+  const Result<void> meant =
+      cluster::CheckClusterIsMeant(setup.settings, environment);
   if (!meant) return refuse(meant.error());
-  Result<OpenedAccess> access =
-      OpenAccess(setup.settings, setup.origins, environment, caller);
+  Result<cluster::OpenedAccess> access =
+      cluster::OpenAccess(setup.settings, setup.origins, environment, caller);
   if (!access && setup.settings.kubeconfig.empty() &&
       !setup.settings.embedded) {
     access.error().message += ", or try --embedded";

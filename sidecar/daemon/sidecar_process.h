@@ -6,14 +6,14 @@
 
 #include "sidecar/config/load_settings.h"
 #include "sidecar/config/sidecar_setup.h"
-#include "sidecar/daemon/access_choice.h"
+#include "sidecar/kubernetes/cluster/access_choice.h"
 
 namespace tenure::daemon {
 
 // Runs until drained; the exit code.
 int RunSidecar(const config::SidecarSetup& setup,
                const config::Environment& environment,
-               Caller caller = Caller::kSidecar);
+               cluster::Caller caller = cluster::Caller::kSidecar);
 
 }  // namespace tenure::daemon
 

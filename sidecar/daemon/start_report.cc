@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "sidecar/config/build_info.h"
 #include "sidecar/core/authority/lease_set.h"
 #include "sidecar/core/authority/renewal_schedule.h"
-#include "sidecar/daemon/build_info.h"
 #include "sidecar/daemon/telemetry/telemetry.h"
 #include "sidecar/support/base/duration_text.h"
 #include "sidecar/support/base/text.h"
@@ -75,7 +75,7 @@ std::string CurlLine(const StartFacts& facts) {
 
 std::string StartText(const StartFacts& facts) {
   const config::SidecarSetup& setup = facts.setup;
-  std::string text = std::string("tenure ") + BuildVersion() + ": " +
+  std::string text = std::string("tenure ") + config::BuildVersion() + ": " +
                      (setup.policy == LeaseSetPolicy::kAny ? "any of " : "") +
                      Joined(setup.leases, ",") + GroupText(setup) +
                      " in namespace " + facts.name_space + " on " +
@@ -108,8 +108,8 @@ std::string StartText(const StartFacts& facts) {
 void LogStart(const StartFacts& facts, telemetry::Telemetry* telemetry) {
   const config::SidecarSetup& setup = facts.setup;
   telemetry->Log(LogLevel::kInfo, "Started",
-                 {{"version", BuildVersion()},
-                  {"revision", BuildRevision()},
+                 {{"version", config::BuildVersion()},
+                  {"revision", config::BuildRevision()},
                   {"leases", Joined(setup.leases, ",")},
                   {"group", setup.settings.group},
                   {"namespace", facts.name_space},

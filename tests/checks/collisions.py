@@ -12,9 +12,10 @@ import re
 import struct
 import subprocess
 
+import includes
 import tree
 
-CORE = {"base", "authority", "coordinator"}
+CORE = {"base", "authority", "ports", "coordinator"}
 NAMESPACE = re.compile(r"^namespace (tenure[\w:]*) \{")
 
 
@@ -22,7 +23,7 @@ def namespaces(root):
     """A file that does not keep to the namespace of its folder."""
     problems = []
     for path in tree.files(root, ".h", ".cc", under=("sidecar", "lab")):
-        folder = path.parts[1]
+        folder = (includes.folder_of(path) or path.parent).name
         own = "tenure" if folder in CORE else f"tenure::{folder}"
         for number, text in tree.lines(root, path):
             found = NAMESPACE.match(text)
@@ -60,7 +61,7 @@ def names_that_meet(root):
     """The sources of a folder and its subfolders are compiled as one."""
     first, problems = {}, []
     for path in tree.files(root, ".cc", under=("sidecar", "lab", "tests/unit")):
-        folder = path.parts[: 3 if path.parts[0] == "tests" else 2]
+        folder = includes.folder_of(path) or path.parts[:3]
         for name, line in file_local(root, path).items():
             before = first.setdefault((folder, name), (path, line))
             same_alias = before[1] == line and ALIAS.match(line)

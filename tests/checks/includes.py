@@ -1,5 +1,6 @@
 """Who may include whom, and where headers of other libraries may stand."""
 
+import pathlib
 import re
 
 import tree
@@ -8,45 +9,61 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 
 PRODUCT = ("sidecar", "lab")
 
-# base < authority < coordinator < adapters < cli. os is beside the coordinator:
-# below every adapter, and never seen by the pure folders. What the adapters to the
-# API server share is in access and http, below them.
-_ADAPTER = {"base", "os", "cron", "authority", "group", "http", "coordinator"}
+# A part includes only parts that are named for it here, so `daemon`, `exec` and `manifests` never
+# see each other.
+_SHARED = {"support", "core", "config", "kubernetes"}
+PARTS = {
+    "support": set(),
+    "core": {"support"},
+    "config": {"support", "core"},
+    "kubernetes": {"support", "core", "config"},
+    "daemon": _SHARED,
+    "exec": {"support", "core", "config"},
+    "manifests": {"support", "core", "config"},
+    "admin": _SHARED | {"manifests"},
+    "cli": _SHARED | {"daemon", "exec", "manifests", "admin"},
+}
+# A folder is a library with a namespace of its own, and includes its subfolders unless they are
+# listed too. The pure folders never see os.
+_ADAPTER = {"base", "os", "cron", "authority", "group", "http", "ports"}
 _DESK = {"base", "os", "authority", "http", "config", "exec", "status"}
+_ADMIN = _ADAPTER | {"yaml", "status", "config", "access", "kube", "cluster", "workload", "check"}
 ALLOWED = {
     "sidecar/support/base": set(),
     "sidecar/support/os": {"base"},
     "sidecar/support/yaml": {"base"},
     "sidecar/support/cron": {"base"},
-    "sidecar/core/status": {"base", "authority", "http"},
     "sidecar/support/http": {"base", "os"},
     "sidecar/core/authority": {"base"},
     "sidecar/core/group": {"base", "cron", "authority"},
+    "sidecar/core/status": {"base", "authority", "http"},
     "sidecar/core/work": {"base", "authority", "group", "status"},
-    "sidecar/daemon/coordinator": {"base", "authority", "group", "os"},
+    "sidecar/config": {"base", "cron", "os", "yaml", "authority", "group", "http", "status"},
+    "sidecar/kubernetes/ports": {"base", "authority", "group"},
     "sidecar/kubernetes/access": {"base", "os", "yaml", "http"},
     "sidecar/kubernetes/kube": _ADAPTER | {"access", "status"},
-    # It is above kube, whose codec and connection it needs for the attempts on a Lease.
-    "sidecar/daemon/report": _ADAPTER | {"access", "status", "kube"},
-    "sidecar/daemon/server": _ADAPTER | {"status", "work"},
-    "sidecar/daemon/telemetry": _ADAPTER | {"status"},
-    "sidecar/config": {"base", "cron", "os", "yaml", "authority", "group", "http"},
-    "sidecar/manifests/workload": {"base", "cron", "yaml", "authority", "config"},
-    "sidecar/manifests/inject": {"base", "yaml", "config", "workload"},
+    "sidecar/kubernetes/cluster": {"base", "os", "http", "config", "access"},
+    "sidecar/daemon/coordinator": {"base", "authority", "group", "os", "ports"},
+    "sidecar/daemon/report": _ADAPTER | {"coordinator", "access", "status", "kube"},
+    "sidecar/daemon/server": _ADAPTER | {"coordinator", "status", "work"},
+    "sidecar/daemon/telemetry": _ADAPTER | {"coordinator", "status"},
+    "sidecar/daemon": _ADAPTER
+    | {"status", "config", "access", "kube", "cluster"}
+    | {"coordinator", "report", "server", "telemetry"},
     "sidecar/exec": {"base", "cron", "authority", "os", "http", "status", "work", "config"},
-    "sidecar/manifests/check": {"base", "yaml", "authority", "http", "config", "workload", "inject"},
     "sidecar/exec/fence": {"base", "os", "config", "exec"},
     "sidecar/exec/probe": {"base", "os", "http", "config", "exec"},
-    # The composition root of the sidecar.
-    "sidecar/daemon": _ADAPTER
-    | {"access", "kube", "report", "server", "status", "telemetry", "config", "exec"},
-    "sidecar/cli": _ADAPTER
-    | {"access", "kube", "report", "telemetry", "config", "exec", "status", "yaml"}
-    | {"fence", "probe", "daemon", "workload", "check", "inject"},
+    "sidecar/exec/steps": _DESK | {"cron", "fence"},
+    "sidecar/manifests/workload": {"base", "cron", "yaml", "authority", "config"},
+    "sidecar/manifests/inject": {"base", "yaml", "config", "workload"},
+    "sidecar/manifests/check": {"base", "yaml", "authority", "http", "config"}
+    | {"workload", "inject"},
+    "sidecar/admin": _ADMIN,
+    "sidecar/cli": _ADMIN | {"daemon", "exec", "fence", "probe", "steps", "inject", "admin"},
     "lab/api_server": _DESK,
     "lab/drill": _DESK,
     "lab/planning": _DESK,
-    "lab/verbs": _DESK | {"lab/api_server", "lab/drill", "lab/planning"},
+    "lab/verbs": _DESK | {"api_server", "drill", "planning"},
 }
 # json_fwd.hpp only names types.
 EXTERNAL = re.compile(
@@ -60,25 +77,32 @@ def included(root, path):
             yield number, match[1], match[2]
 
 
+def folder_of(path):
+    """The innermost folder of ALLOWED that holds the file, or None."""
+    return next((up for up in pathlib.Path(path).parents if str(up) in ALLOWED), None)
+
+
+def _may_include(folder, other):
+    if folder.parts[0] == "sidecar":
+        part = folder.parts[1]
+        if other.parts[0] != "sidecar" or other.parts[1] not in PARTS[part] | {part}:
+            return False
+    return other == folder or other.name in ALLOWED[str(folder)]
+
+
 def direction(root):
     """An include that goes up, sideways, or around the one spelling."""
     problems = []
     for path in tree.files(root, ".h", ".cc", under=PRODUCT):
-        folder = "/".join(path.parts[:2])
-        if folder not in ALLOWED:
-            problems.append(f"{path}: folder {folder} has no place in the order")
+        if not (folder := folder_of(path)):
+            problems.append(f"{path}: its folder has no place in the order")
             continue
         for number, quote, name in included(root, path):
             if quote == "<":
                 continue
-            parts = name.split("/")
-            if parts[0] not in PRODUCT or len(parts) < 3:
-                problems.append(
-                    f'{path}:{number}: "{name}" is not "sidecar/<folder>/<file>.h"'
-                )
-                continue
-            other = "/".join(parts[:2])
-            if other != folder and other.removeprefix("sidecar/") not in ALLOWED[folder]:
+            if not (other := folder_of(name)):
+                problems.append(f'{path}:{number}: "{name}" is not a path from the root')
+            elif not _may_include(folder, other):
                 problems.append(f"{path}:{number}: {folder} includes {other}")
     return problems
 
@@ -93,18 +117,6 @@ def kernel_independence(root):
         if str(path).startswith(kernel)
         for number, quote, name in included(root, path)
         if quote == '"' and not name.startswith(("sidecar/support/base/", *kernel))
-    ]
-
-
-def runs_stay_private(root):
-    """The other subcommands share nothing with `tenure runs` but what is in sidecar/cli itself."""
-    folder = "sidecar/cli/runs/"
-    return [
-        f"{path}:{number}: only {folder} may include {name}"
-        for path in tree.files(root, ".h", ".cc", under=PRODUCT)
-        if not str(path).startswith(folder)
-        for number, _, name in included(root, path)
-        if name.startswith(folder)
     ]
 
 
@@ -132,7 +144,7 @@ def external_headers(root):
     problems = []
     for path in tree.files(root, ".h", ".cc", under=PRODUCT):
         for number, _, name in included(root, path):
-            if name in private and name.split("/")[:2] != list(path.parts[:2]):
+            if name in private and folder_of(name) != folder_of(path):
                 problems.append(
                     f"{path}:{number}: {name} brings another library's header"
                     " and belongs to its own folder"

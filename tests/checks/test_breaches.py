@@ -40,7 +40,7 @@ BREACHES = [
     (
         includes.direction,
         "sidecar/kubernetes/kube/a.cc",
-        '#include "sidecar/daemon/coordinator/b.h"\n',
+        '#include "sidecar/kubernetes/ports/b.h"\n',
         '#include "sidecar/daemon/server/k.h"\n',
     ),
     (
@@ -99,11 +99,16 @@ BREACHES = [
     ),
     (sources.too_long, "sidecar/support/base/a.h", "\n" * 150, "\n" * 151),
     (sources.too_long, "sidecar/support/base/a.h", "  // why\n" * 151, "int a;  // why\n" * 151),
-    (
-        includes.runs_stay_private,
-        "sidecar/cli/a.cc",
-        '#include "sidecar/cli/lease_list.h"\n',
-        '#include "sidecar/cli/runs/job_list.h"\n',
+    *(
+        (includes.direction, f"sidecar/{part}/a.cc", f'#include "sidecar/{kept}/b.h"\n',
+         f'#include "sidecar/{broken}/b.h"\n')
+        for part, kept, broken in (
+            ("daemon", "kubernetes/cluster", "exec/process"),
+            ("exec/steps", "exec/fence", "daemon"),
+            ("manifests/check", "config", "exec/probe"),
+            ("admin/runs", "manifests/check", "daemon"),
+            ("admin", "kubernetes/kube", "cli"),
+        )
     ),
     (
         includes.kernel_independence,

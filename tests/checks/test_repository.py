@@ -32,7 +32,6 @@ RULES = [
     sources.not_built,
     sources.too_long,
     includes.kernel_independence,
-    includes.runs_stay_private,
     sources.vague_names,
     words.machine_paths,
     words.registry_hosts,

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/daemon/coordinator/lease_store.h"
-#include "sidecar/daemon/coordinator/lease_watch.h"
+#include "sidecar/kubernetes/ports/lease_store.h"
+#include "sidecar/kubernetes/ports/lease_watch.h"
 #include "tests/sim/api_service.h"
 
 namespace tenure::sim {

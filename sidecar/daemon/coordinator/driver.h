@@ -19,10 +19,10 @@
 #include "sidecar/core/authority/lease_authority.h"
 #include "sidecar/core/authority/lease_set.h"
 #include "sidecar/daemon/coordinator/control_port.h"
-#include "sidecar/daemon/coordinator/lease_store.h"
-#include "sidecar/daemon/coordinator/lease_watch.h"
 #include "sidecar/daemon/coordinator/recorder.h"
 #include "sidecar/daemon/coordinator/snapshot_board.h"
+#include "sidecar/kubernetes/ports/lease_store.h"
+#include "sidecar/kubernetes/ports/lease_watch.h"
 
 namespace tenure {
 

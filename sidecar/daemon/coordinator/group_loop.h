@@ -12,7 +12,7 @@
 #include <string>
 
 #include "sidecar/core/group/options.h"
-#include "sidecar/daemon/coordinator/group_port.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 
 namespace boost::asio {
 class io_context;

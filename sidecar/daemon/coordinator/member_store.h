@@ -13,8 +13,8 @@
 
 #include "sidecar/core/authority/authority_options.h"
 #include "sidecar/core/group/api.h"
-#include "sidecar/daemon/coordinator/lease_store.h"
 #include "sidecar/daemon/coordinator/snapshot_board.h"
+#include "sidecar/kubernetes/ports/lease_store.h"
 
 namespace tenure {
 

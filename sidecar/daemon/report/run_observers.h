@@ -6,8 +6,8 @@
 
 #include <memory>
 
-#include "sidecar/daemon/coordinator/group_port.h"
 #include "sidecar/daemon/report/reporter.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 
 namespace tenure::report {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "sidecar/daemon/coordinator/group_port.h"
 #include "sidecar/daemon/server/grant_source.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 #include "sidecar/support/http/server.h"
 
 namespace tenure::server {

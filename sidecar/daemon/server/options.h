@@ -12,7 +12,7 @@
 #include "sidecar/core/authority/lease_set.h"
 #include "sidecar/core/status/run_event.h"
 #include "sidecar/core/status/run_step.h"
-#include "sidecar/daemon/coordinator/group_port.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 #include "sidecar/support/base/instant.h"
 #include "sidecar/support/http/server.h"
 

@@ -3,7 +3,7 @@
 #include <exception>
 #include <utility>
 
-#include "sidecar/daemon/coordinator/group_port.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 
 namespace tenure::server {
 

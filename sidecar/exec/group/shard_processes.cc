@@ -18,9 +18,9 @@
 #include "sidecar/exec/group/shard_results.h"
 #include "sidecar/exec/group/unlocker.h"
 #include "sidecar/exec/process/claim.h"
-#include "sidecar/exec/process/process_entry.h"
 #include "sidecar/exec/process/supervisor.h"
 #include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/process_entry.h"
 
 namespace tenure::exec {
 namespace {
@@ -211,7 +211,7 @@ ShardOutcome ShardProcesses::TakeOutcome(pid_t pid) {
 bool ShardProcesses::KillOrphans(const std::vector<pid_t>& living) {
   Spared spared = others_;
   for (const pid_t pid : living) {
-    const std::optional<ProcessEntry> entry = ReadProcess(pid);
+    const std::optional<os::ProcessEntry> entry = os::ReadProcess(pid);
     // It could not be told from an orphan.
     if (!entry) return false;
     spared.push_back(entry->name);

@@ -16,9 +16,9 @@
 
 #include "sidecar/exec/process/descendants.h"
 #include "sidecar/exec/process/own_children.h"
-#include "sidecar/exec/process/process_entry.h"
 #include "sidecar/exec/process/urgency.h"
 #include "sidecar/support/base/exit_code.h"
+#include "sidecar/support/os/process_entry.h"
 
 namespace tenure::exec {
 namespace {
@@ -152,13 +152,13 @@ void CommandRun::KillBelowWatchdog(const Instant& now) {
 void CommandRun::SpareOthers() {
   Spared found;
   const auto children =
-      ListedChildren(::getpid()).value_or(std::vector<pid_t>{});
+      os::ListedChildren(::getpid()).value_or(std::vector<pid_t>{});
   for (const pid_t pid : children) {
-    const auto entry = ReadProcess(pid);
+    const auto entry = os::ReadProcess(pid);
     if (pid != watchdog_->pid() && entry) found.push_back(entry->name);
   }
   // If it has died in the meantime, some of them are the command's.
-  const auto watchdog = ReadProcess(watchdog_->pid());
+  const auto watchdog = os::ReadProcess(watchdog_->pid());
   if (!watchdog || !watchdog->Alive()) return;
   others_.insert(others_.end(), found.begin(), found.end());
 }

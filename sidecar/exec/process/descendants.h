@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/exec/process/process_entry.h"
+#include "sidecar/support/os/process_entry.h"
 
 namespace tenure::exec {
 
 // Processes that are no part of the work, each with all that is below it.
-using Spared = std::vector<ProcessName>;
+using Spared = std::vector<os::ProcessName>;
 
 // Sends `signal` to those below `root` that the kernel lists as children. On a
 // busy machine this takes a hundredth of the time that a search of all
@@ -37,7 +37,7 @@ std::size_t SignalDescendants(pid_t root, const Spared& spared, int signal);
 
 // All that live below `root` now. Searches all processes, which can take
 // seconds, only if the kernel does not list children.
-std::vector<ProcessName> Below(pid_t root);
+std::vector<os::ProcessName> Below(pid_t root);
 
 // Whether processes live below `root`, and none of them is in its session.
 bool OnlyDaemonsBelow(pid_t root);

@@ -6,7 +6,7 @@
 
 #include "sidecar/config/verb_flags.h"
 #include "sidecar/exec/process/enclosing.h"
-#include "sidecar/exec/process/terminal.h"
+#include "sidecar/support/os/terminal.h"
 
 namespace tenure::exec {
 namespace {
@@ -47,7 +47,7 @@ ExecOptions OptionsFor(const config::ExecSettings& settings,
   if (!settings.job) options.run_id = settings.run.id;
   options.guarding = GuardingFor(settings);
   options.stop_signals = {settings.stop_signals, settings.reload_signals,
-                          TerminalGroup() != 0};
+                          os::TerminalGroup() != 0};
   WaiterOptions& waiting = options.waiting;
   waiting.timeout = settings.timeout;
   waiting.not_obtained = settings.timeout_code;

@@ -14,9 +14,9 @@
 #include <set>
 #include <vector>
 
-#include "sidecar/exec/process/process_entry.h"
 #include "sidecar/exec/process/urgency.h"
 #include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/process_entry.h"
 
 namespace tenure::exec {
 namespace {
@@ -31,14 +31,16 @@ constexpr int kFullLookEvery = 5;
 
 // The list is complete: only this thread removes children from it, and new ones
 // are added at its end.
-std::optional<std::vector<pid_t>> List() { return ListedChildren(::getpid()); }
+std::optional<std::vector<pid_t>> List() {
+  return os::ListedChildren(::getpid());
+}
 
 bool IsSpared(pid_t child, const Spared& spared) {
-  const auto same_number = [child](const ProcessName& one) {
+  const auto same_number = [child](const os::ProcessName& one) {
     return one.pid == child;
   };
   if (std::ranges::none_of(spared, same_number)) return false;
-  const std::optional<ProcessEntry> entry = ReadProcess(child);
+  const std::optional<os::ProcessEntry> entry = os::ReadProcess(child);
   return entry && std::ranges::find(spared, entry->name) != spared.end();
 }
 

@@ -18,11 +18,11 @@
 #include "sidecar/exec/process/descendants.h"
 #include "sidecar/exec/process/own_children.h"
 #include "sidecar/exec/process/shared_deadline.h"
-#include "sidecar/exec/process/terminal.h"
 #include "sidecar/exec/process/urgency.h"
 #include "sidecar/exec/process/watchdog.h"
 #include "sidecar/support/base/exit_code.h"
 #include "sidecar/support/os/clock.h"
+#include "sidecar/support/os/terminal.h"
 
 namespace tenure::exec {
 namespace {
@@ -219,7 +219,7 @@ class WatchdogProcess {
   BootTimer timer_;
   os::SignalSource signals_;
   pid_t leader_ = 0;
-  Terminal terminal_{command_.terminal_group};
+  os::Terminal terminal_{command_.terminal_group};
   bool paused_ = false;  // by order, until the sidecar is certain again
   bool killing_ = false;
   KillRounds rounds_;
@@ -238,7 +238,7 @@ void RunWatchdog(const Command& command, const SharedDeadline& kill_at,
   } else {
     ::setsid();
   }
-  ::prctl(PR_SET_NAME, kWatchdogName);
+  ::prctl(PR_SET_NAME, os::kWatchdogName);
   // If the guard dies while the watchdog is stopped, the kernel resumes the
   // watchdog. Otherwise nobody would kill the command at the deadline.
   ::prctl(PR_SET_PDEATHSIG, SIGCONT);

@@ -4,5 +4,5 @@ tenure_library(kube
           group_answer.cc group_codec.cc job_codec.cc group_transport.cc
           api_session.cc dialer.cc single_exchange.cc socks_handshake.cc
           watch_decoder.cc watch_stream.cc wire.cc
-  DEPS tenure::coordinator tenure::access tenure::http tenure::status
+  DEPS tenure::access tenure::group tenure::http tenure::status
   PRIVATE_DEPS tenure_dep_asio)

@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/daemon/coordinator/group_port.h"
 #include "sidecar/kubernetes/access/api_access.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 
 namespace boost::asio {
 class io_context;

@@ -15,9 +15,9 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/daemon/coordinator/lease_store.h"
 #include "sidecar/kubernetes/access/api_access.h"
 #include "sidecar/kubernetes/access/tls_context.h"
+#include "sidecar/kubernetes/ports/lease_store.h"
 
 namespace boost::asio {
 class io_context;

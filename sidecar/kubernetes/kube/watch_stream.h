@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-#include "sidecar/daemon/coordinator/lease_watch.h"
 #include "sidecar/kubernetes/access/api_access.h"
 #include "sidecar/kubernetes/access/tls_context.h"
+#include "sidecar/kubernetes/ports/lease_watch.h"
 #include "sidecar/support/base/instant.h"
 
 namespace boost::asio {

@@ -1,6 +1,7 @@
 tenure_library(os
-  SOURCES child_process.cc clock.cc container_init.cc descriptor.cc
-          descriptor_passing.cc exit_on_signals.cc pause.cc program.cc signals.cc whole_file.cc
+  SOURCES child_process.cc clock.cc container_init.cc descriptor.cc descriptor_passing.cc
+          exit_on_signals.cc pause.cc proc_folder.cc process_entry.cc program.cc signals.cc
+          terminal.cc whole_file.cc
   DEPS tenure::base)
 
 # Every program links it; of the static ones it is a part.

@@ -1,4 +1,4 @@
-#include "sidecar/cli/exited_pod.h"
+#include "sidecar/admin/exited_pod.h"
 
 #include <gtest/gtest.h>
 
@@ -17,9 +17,10 @@ nlohmann::json FailedPod() {
 }
 
 TEST(PodHasExited, IsTrueOnlyForTheHoldersOwnPod) {
-  EXPECT_TRUE(PodHasExited(FailedPod().dump(), "a_u1_00ff"));
-  EXPECT_FALSE(PodHasExited(FailedPod().dump(), "a_u0_00ff"));
-  EXPECT_FALSE(PodHasExited(R"({"kind": "Status", "code": 404})", "a_u1_00ff"));
+  EXPECT_TRUE(admin::PodHasExited(FailedPod().dump(), "a_u1_00ff"));
+  EXPECT_FALSE(admin::PodHasExited(FailedPod().dump(), "a_u0_00ff"));
+  EXPECT_FALSE(
+      admin::PodHasExited(R"({"kind": "Status", "code": 404})", "a_u1_00ff"));
 }
 
 TEST(PodHasExited, IsFalseWhileAProcessMayRun) {
@@ -33,7 +34,7 @@ TEST(PodHasExited, IsFalseWhileAProcessMayRun) {
               {"terminated": {"reason": "ContainerStatusUnknown"}}}]})"}) {
     nlohmann::json pod = FailedPod();
     pod["status"].merge_patch(nlohmann::json::parse(status));
-    EXPECT_FALSE(PodHasExited(pod.dump(), "a_u1_00ff")) << status;
+    EXPECT_FALSE(admin::PodHasExited(pod.dump(), "a_u1_00ff")) << status;
   }
 }
 

@@ -1,4 +1,4 @@
-#include "sidecar/cli/lease_list.h"
+#include "sidecar/admin/lease_list.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ using testing::Not;
 constexpr WallTime kNow{std::chrono::seconds(1'000)};
 
 std::string TableOf(const LeaseRecord& record) {
-  return LeaseTable({{"team", "billing", record}}, false, kNow);
+  return admin::LeaseTable({{"team", "billing", record}}, false, kNow);
 }
 
 TEST(LeaseListTest, OnlyWhatWasReleasedIsFreeAtOnce) {
@@ -64,19 +64,19 @@ TEST(LeaseListTest, TheStateShowsATrialAFailureAndAnUnreadyLeader) {
 }
 
 TEST(LeaseListTest, OnlyAFailedRevisionGetsTheInstruction) {
+  EXPECT_THAT(admin::RolloutAdvice(
+                  {{"n", "l", HeldWith("leader 7 a failed\nproven a")},
+                   {"n", "m", HeldWith("leader 7 b trial\ntried b p")}}),
+              IsEmpty());
   EXPECT_THAT(
-      RolloutAdvice({{"n", "l", HeldWith("leader 7 a failed\nproven a")},
-                     {"n", "m", HeldWith("leader 7 b trial\ntried b p")}}),
-      IsEmpty());
-  EXPECT_THAT(
-      RolloutAdvice({{"n", "l", HeldWith("tried b p")}}),
+      admin::RolloutAdvice({{"n", "l", HeldWith("tried b p")}}),
       ElementsAre("n/l: revision b has failed in pod p. Only a crash within "
                   "two minutes is retried, three times. Roll back or "
                   "deploy a fix, then delete the pods of that revision "
                   "that remain. For one more attempt, only delete them"));
   EXPECT_THAT(
-      RolloutAdvice({{"n", "l", HeldWith("tried 6c7 web-6c7-x2x")},
-                     {"n", "m", HeldWith("tried db-6c7 db-2")}}),
+      admin::RolloutAdvice({{"n", "l", HeldWith("tried 6c7 web-6c7-x2x")},
+                            {"n", "m", HeldWith("tried db-6c7 db-2")}}),
       ElementsAre(
           EndsWith(": kubectl delete pod -n n -l pod-template-hash=6c7"),
           EndsWith(" -l controller-revision-hash=db-6c7")));
@@ -84,11 +84,11 @@ TEST(LeaseListTest, OnlyAFailedRevisionGetsTheInstruction) {
 
 TEST(LeaseListTest, JsonKeepsTheStateApartFromTheRollout) {
   EXPECT_THAT(
-      LeasesJson({{"n", "l", HeldWith("leader 7 a trial\ntried b pod-b")}},
-                 kNow),
+      admin::LeasesJson(
+          {{"n", "l", HeldWith("leader 7 a trial\ntried b pod-b")}}, kNow),
       HasSubstr(R"("state":"held","rollout":{"failed":[{"pod":"pod-b",)"
                 R"("revision":"b"}],"revision":"a","state":"trial"}})"));
-  EXPECT_THAT(LeasesJson({{"n", "l", HeldWith("")}}, kNow),
+  EXPECT_THAT(admin::LeasesJson({{"n", "l", HeldWith("")}}, kNow),
               Not(HasSubstr("rollout")));
 }
 

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "sidecar/cli/runs/failure_history.h"
-#include "sidecar/cli/runs/last_runs.h"
-#include "sidecar/cli/runs/monitor_server.h"
-#include "sidecar/cli/runs/overview_metrics.h"
-#include "sidecar/cli/runs/public_keys.h"
+#include "sidecar/admin/runs/failure_history.h"
+#include "sidecar/admin/runs/last_runs.h"
+#include "sidecar/admin/runs/monitor_server.h"
+#include "sidecar/admin/runs/overview_metrics.h"
+#include "sidecar/admin/runs/public_keys.h"
 #include "sidecar/core/group/earlier_runs.h"
 #include "sidecar/support/base/instant.h"
 
@@ -25,8 +25,9 @@ using ::testing::Not;
 
 WallTime AtSecond(int second) { return {std::chrono::seconds(second)}; }
 
-JobSummary ScheduleNamed(const std::string& key, JobHealth health) {
-  JobSummary job;
+admin::JobSummary ScheduleNamed(const std::string& key,
+                                admin::JobHealth health) {
+  admin::JobSummary job;
   job.name_space = "shop";
   job.group = "orders";
   job.name = key;
@@ -36,7 +37,7 @@ JobSummary ScheduleNamed(const std::string& key, JobHealth health) {
 
 TEST(MonitorTest, AReadingExpiresWhileTheNextOneHangs) {
   using std::chrono::seconds;
-  MonitorServer server;
+  admin::MonitorServer server;
   EXPECT_FALSE(server.IsReady());
   server.Publish("green", AtSecond(77), {Instant{}, seconds(120)});
   EXPECT_EQ(*server.MetricsAt({seconds(119), seconds(119)}), "green");
@@ -47,48 +48,48 @@ TEST(MonitorTest, AReadingExpiresWhileTheNextOneHangs) {
 }
 
 TEST(MonitorTest, TheLastJobsBeyondTheLimitAreCounted) {
-  JobOverview overview;
-  for (std::size_t i = 0; i < kMostServedJobs + 2; ++i) {
+  admin::JobOverview overview;
+  for (std::size_t i = 0; i < admin::kMostServedJobs + 2; ++i) {
     overview.jobs.push_back(
-        ScheduleNamed("j" + std::to_string(i), JobHealth::kOk));
+        ScheduleNamed("j" + std::to_string(i), admin::JobHealth::kOk));
   }
-  const std::string text = OverviewMetrics(overview, {}, {});
+  const std::string text = admin::OverviewMetrics(overview, {}, {});
   EXPECT_TRUE(text.contains(R"(key="j19999")"));
   EXPECT_FALSE(text.contains(R"(key="j20000")"));
   EXPECT_TRUE(text.contains(R"(omitted_jobs{source="tenure-monitor"} 2)"));
 }
 
 TEST(MonitorTest, NoKeyBreaksTheExposition) {
-  JobOverview overview;
-  overview.jobs.assign(2, ScheduleNamed("a\xff\n", JobHealth::kFailing));
-  const std::string text = OverviewMetrics(overview, {}, {});
+  admin::JobOverview overview;
+  overview.jobs.assign(2, ScheduleNamed("a\xff\n", admin::JobHealth::kFailing));
+  const std::string text = admin::OverviewMetrics(overview, {}, {});
   EXPECT_THAT(text, Not(HasSubstr("\xff")));
   EXPECT_NE(text.find("tenure_job_state{"), std::string::npos);
   EXPECT_EQ(text.find("tenure_job_state{"), text.rfind("tenure_job_state{"));
 }
 
 TEST(MonitorTest, OnlyAPlainWordIsAPrefix) {
-  EXPECT_EQ(KeyPattern("mail:ada:1"), "mail:*");
-  EXPECT_EQ(KeyPattern("Daily_mail-eu:ada"), "Daily_mail-eu:*");
+  EXPECT_EQ(admin::KeyPattern("mail:ada:1"), "mail:*");
+  EXPECT_EQ(admin::KeyPattern("Daily_mail-eu:ada"), "Daily_mail-eu:*");
   for (const char* key :
        {"", "ada/x", ":ada", "ada@x:1", "ada.l:1", "ada1:1"}) {
-    EXPECT_EQ(KeyPattern(key), "*") << key;
+    EXPECT_EQ(admin::KeyPattern(key), "*") << key;
   }
 }
 
 TEST(MonitorTest, JoinedRowsHaveTheWorstStateAndTheLastSuccess) {
-  std::vector jobs{ScheduleNamed("ada", JobHealth::kSucceeded),
-                   ScheduleNamed("bob", JobHealth::kRunning),
-                   ScheduleNamed("eve", JobHealth::kSucceeded),
-                   ScheduleNamed("bill", JobHealth::kOk)};
-  jobs[0].kind = jobs[1].kind = jobs[2].kind = JobSummary::Kind::kKey;
+  std::vector jobs{ScheduleNamed("ada", admin::JobHealth::kSucceeded),
+                   ScheduleNamed("bob", admin::JobHealth::kRunning),
+                   ScheduleNamed("eve", admin::JobHealth::kSucceeded),
+                   ScheduleNamed("bill", admin::JobHealth::kOk)};
+  jobs[0].kind = jobs[1].kind = jobs[2].kind = admin::JobSummary::Kind::kKey;
   jobs[1].last_success = AtSecond(7);
   jobs[2].name_space = "web";
-  HideKeys({}, &jobs);
-  ASSERT_THAT(jobs, ElementsAre(Field(&JobSummary::name, "*"),
-                                Field(&JobSummary::name, "*"),
-                                Field(&JobSummary::name, "bill")));
-  EXPECT_EQ(jobs[0].health, JobHealth::kRunning);
+  admin::HideKeys({}, &jobs);
+  ASSERT_THAT(jobs, ElementsAre(Field(&admin::JobSummary::name, "*"),
+                                Field(&admin::JobSummary::name, "*"),
+                                Field(&admin::JobSummary::name, "bill")));
+  EXPECT_EQ(jobs[0].health, admin::JobHealth::kRunning);
   EXPECT_EQ(jobs[0].last_success, AtSecond(7));
 }
 
@@ -99,8 +100,8 @@ TEST(MonitorTest, AShownKeyHasItsOwnTimesAndOthersShareTheirs) {
                {"mail:3", "b", AtSecond(7), "", 0},
                {"mail:3", "a", AtSecond(99), "", 0}};
   runs.earlier = group::DigestOf("mail:2", "a", AtSecond(5));
-  const std::vector<LastRuns> all =
-      LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/mail:2"});
+  const std::vector<admin::LastRuns> all =
+      admin::LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/mail:2"});
   ASSERT_THAT(all, ElementsAre(Field(&LastRuns::key, "mail:*"),
                                Field(&LastRuns::key, "mail:2")));
   EXPECT_EQ(all[0].success, AtSecond(9));
@@ -117,17 +118,17 @@ TEST(MonitorTest, ManyPrefixesDoNotDisplaceAShownKey) {
         {(prefix += 'm') + ":1", "a", AtSecond(999 - i), "", 0});
   }
   runs.rows.push_back({"digest", "a", AtSecond(1), "", 0});
-  const std::vector<LastRuns> all =
-      LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/digest"});
-  ASSERT_EQ(all.size(), kMostPatternsOfGroup + 1);
+  const std::vector<admin::LastRuns> all =
+      admin::LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/digest"});
+  ASSERT_EQ(all.size(), admin::kMostPatternsOfGroup + 1);
   EXPECT_EQ(all[0].key, "digest");
   EXPECT_EQ(all[0].name, "shop.runs");
   EXPECT_EQ(all[1].key, "m:*");
 }
 
 TEST(MonitorTest, AFailureCountsOnceAndOutlastsItsRecord) {
-  FailureHistory history;
-  JobSummary job = ScheduleNamed("bill", JobHealth::kOk);
+  admin::FailureHistory history;
+  admin::JobSummary job = ScheduleNamed("bill", admin::JobHealth::kOk);
   const auto read = [&](int failed, int succeeded) {
     job.runs = {{PastRun::Outcome::kFailed, AtSecond(failed), "", "", "", ""}};
     job.last_success = AtSecond(succeeded);

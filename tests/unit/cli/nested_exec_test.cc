@@ -1,4 +1,4 @@
-#include "sidecar/cli/nested_exec.h"
+#include "sidecar/exec/steps/nested_exec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,16 +15,18 @@ TEST(NestedExecTest, TheNestedOneHasTheSameFlagsAndTheRestOfTheLeases) {
   config::ParsedFlags flags;
   flags.given = {{"lease", {"a"}}, {"direct", {"true"}}, {"timeout", {"5s"}}};
   EXPECT_THAT(
-      NestedCommand("/tenure", flags, {"b", "c"}, {"sh", "-c", "--"}),
+      steps::NestedCommand("/tenure", flags, {"b", "c"}, {"sh", "-c", "--"}),
       ElementsAre("/tenure", "exec", "--lease=b", "--lease=c", "--direct=true",
                   "--timeout=5s", "--", "sh", "-c", "--"));
-  EXPECT_EQ(TimeoutWord(NestedCommand("/tenure", flags, {"b"}, {"x"})), 4U);
+  EXPECT_EQ(
+      steps::TimeoutWord(steps::NestedCommand("/tenure", flags, {"b"}, {"x"})),
+      4U);
   flags.given = {{"run-id", {""}}};
   EXPECT_THAT(
-      NestedCommand("/tenure", flags, {"b"}, {"x"}),
+      steps::NestedCommand("/tenure", flags, {"b"}, {"x"}),
       ElementsAre("/tenure", "exec", "--lease=b", "--run-id", "", "--", "x"));
-  EXPECT_EQ(TimeoutWord(
-                NestedCommand("/tenure", flags, {"b"}, {"x", "--timeout=1s"})),
+  EXPECT_EQ(steps::TimeoutWord(steps::NestedCommand("/tenure", flags, {"b"},
+                                                    {"x", "--timeout=1s"})),
             0U);
 }
 

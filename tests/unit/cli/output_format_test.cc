@@ -1,4 +1,4 @@
-#include "sidecar/cli/output_format.h"
+#include "sidecar/config/output_format.h"
 
 #include <gtest/gtest.h>
 
@@ -6,10 +6,10 @@ namespace tenure::cli {
 namespace {
 
 TEST(DocumentText, AsYamlItIsInBlocksAndInOrder) {
-  EXPECT_EQ(DocumentText(
+  EXPECT_EQ(config::DocumentText(
                 R"({"lease":"on","draining":false,"remainingMs":{"toRenewBy":7},
               "leases":[{"lease":"a","margin":1.5},2],"list":[]})",
-                OutputFormat::kYaml),
+                config::OutputFormat::kYaml),
             "lease: \"on\"\n"
             "draining: false\n"
             "remainingMs:\n"
@@ -23,10 +23,11 @@ TEST(DocumentText, AsYamlItIsInBlocksAndInOrder) {
 }
 
 TEST(DocumentText, NothingInYamlSteersATerminal) {
-  EXPECT_EQ(DocumentText("{\"holder\":\"\\u001b[2J\\n\\u00e4\"}",
-                         OutputFormat::kYaml),
+  EXPECT_EQ(config::DocumentText("{\"holder\":\"\\u001b[2J\\n\\u00e4\"}",
+                                 config::OutputFormat::kYaml),
             "holder: \"\\u001b[2J\\nä\"\n");
-  EXPECT_EQ(DocumentText(R"({"holder":"\u009b2J"})", OutputFormat::kYaml),
+  EXPECT_EQ(config::DocumentText(R"({"holder":"\u009b2J"})",
+                                 config::OutputFormat::kYaml),
             "holder: \"\\u009b2J\"\n");
 }
 

@@ -1,4 +1,4 @@
-#include "sidecar/cli/status_summary.h"
+#include "sidecar/core/status/status_summary.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,14 +16,16 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-StatusSummary Read(const char* json, Duration since_asked = Duration{0}) {
-  const Result<StatusSummary> summary = Summarize(json, since_asked);
+status::StatusSummary Read(const char* json,
+                           Duration since_asked = Duration{0}) {
+  const Result<status::StatusSummary> summary =
+      status::Summarize(json, since_asked);
   EXPECT_TRUE(summary.has_value()) << json;
-  return summary.value_or(StatusSummary{});
+  return summary.value_or(status::StatusSummary{});
 }
 
 TEST(StatusSummary, HeldShowsGenerationAndTimeLeft) {
-  const StatusSummary held =
+  const status::StatusSummary held =
       Read(R"({"lease":"a","namespace":"n","certainty":"held",
                "generation":"7","remainingMs":{"toRenewBy":42},
                "draining":true})");
@@ -59,7 +61,8 @@ constexpr char kHeldForThreeSeconds[] =
     R"("remainingMs":{"toRenewBy":3000,"toValidUntil":4000}})";
 
 TEST(StatusSummary, WhatRemainsCountsFromBeforeAsking) {
-  const StatusSummary soon = Read(kHeldForThreeSeconds, milliseconds(1000));
+  const status::StatusSummary soon =
+      Read(kHeldForThreeSeconds, milliseconds(1000));
   EXPECT_EQ(soon.text, "n/a: held, generation 7, 2 s left\n");
   EXPECT_EQ(soon.OneLease()->generation, 7);
   EXPECT_THAT(soon.Json(),
@@ -70,7 +73,7 @@ TEST(StatusSummary, AnAnswerThatCameTooLateIsUncertain) {
   for (const Duration late : {Duration(milliseconds(3000)),
                               Duration(Duration{1} + milliseconds(2999)),
                               Duration(milliseconds(9000)), Duration::max()}) {
-    const StatusSummary summary = Read(kHeldForThreeSeconds, late);
+    const status::StatusSummary summary = Read(kHeldForThreeSeconds, late);
     EXPECT_EQ(summary.exit_code, 2);
     EXPECT_EQ(summary.text, "n/a: uncertain, renewBy\n");
     EXPECT_THAT(summary.Json(), AllOf(HasSubstr(R"("certainty":"uncertain")"),
@@ -89,7 +92,7 @@ TEST(StatusSummary, HeldWithoutATimeIsUncertain) {
 }
 
 TEST(StatusSummary, StandbyNamesTheHolder) {
-  const StatusSummary standby =
+  const status::StatusSummary standby =
       Read(R"({"lease":"a","namespace":"n","certainty":"standby",
                "holder":"h","holderGeneration":"7"})");
   EXPECT_EQ(standby.text, "n/a: standby, held by h, generation 7\n");
@@ -116,7 +119,7 @@ TEST(StatusSummary, AStandbySaysSinceWhenTheApiServerIsSilent) {
 }
 
 TEST(StatusSummary, UncertainSaysWhy) {
-  const StatusSummary uncertain =
+  const status::StatusSummary uncertain =
       Read(R"({"lease":"a","namespace":"n","certainty":"uncertain",
                "reason":"renewBy"})");
   EXPECT_EQ(uncertain.text, "n/a: uncertain, renewBy\n");
@@ -124,7 +127,7 @@ TEST(StatusSummary, UncertainSaysWhy) {
 }
 
 TEST(StatusSummary, OfSeveralTheHighestCodeCounts) {
-  const StatusSummary both =
+  const status::StatusSummary both =
       Read(R"({"leases":[{"lease":"a","certainty":"standby"},
                          {"lease":"b","certainty":"held","generation":"7",
                           "remainingMs":{"toRenewBy":42}}]})");
@@ -153,7 +156,7 @@ TEST(StatusSummary, NothingInItSteersTheTerminal) {
 }
 
 TEST(StatusSummary, AnythingElseIsRefused) {
-  EXPECT_FALSE(Summarize("{}", Duration{0}).has_value());
+  EXPECT_FALSE(status::Summarize("{}", Duration{0}).has_value());
   EXPECT_EQ(Read(R"({"certainty":"held","generation":"7","draining":1,
                      "remainingMs":[]})")
                 .exit_code,

@@ -1,4 +1,4 @@
-#include "sidecar/daemon/access_choice.h"
+#include "sidecar/kubernetes/cluster/access_choice.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -36,9 +36,10 @@ class ChooseAccessTest : public testing::Test {
   }
 
   // "TOKEN in NAMESPACE"
-  std::string Choice(Caller caller, const std::string& origin = "default") {
-    const auto opened = OpenAccess(settings_, {{"namespace", origin}}, pod_,
-                                   caller, folder_.Path(""));
+  std::string Choice(cluster::Caller caller,
+                     const std::string& origin = "default") {
+    const auto opened = cluster::OpenAccess(settings_, {{"namespace", origin}},
+                                            pod_, caller, folder_.Path(""));
     if (!opened) return opened.error().message;
     return opened->source->Current()->bearer_token + " in " +
            opened->name_space;
@@ -57,28 +58,31 @@ class ChooseAccessTest : public testing::Test {
 };
 
 TEST_F(ChooseAccessTest, OnlyASidecarPrefersItsServiceAccount) {
-  EXPECT_EQ(Choice(Caller::kSidecar), "pod in own");
-  EXPECT_EQ(Choice(Caller::kDirectExec), "file in team");
-  EXPECT_EQ(Choice(Caller::kSubcommand), "file in team");
+  EXPECT_EQ(Choice(cluster::Caller::kSidecar), "pod in own");
+  EXPECT_EQ(Choice(cluster::Caller::kDirectExec), "file in team");
+  EXPECT_EQ(Choice(cluster::Caller::kSubcommand), "file in team");
   std::filesystem::remove(file_);
-  EXPECT_EQ(Choice(Caller::kDirectExec), "pod in own");
+  EXPECT_EQ(Choice(cluster::Caller::kDirectExec), "pod in own");
 }
 
 TEST_F(ChooseAccessTest, WithoutATokenItIsAKubeconfig) {
   std::filesystem::remove(folder_.Path("token"));
-  EXPECT_EQ(Choice(Caller::kSidecar), "file in team");
+  EXPECT_EQ(Choice(cluster::Caller::kSidecar), "file in team");
 }
 
 TEST_F(ChooseAccessTest, WhatWasNamedWins) {
   settings_.kubeconfig = file_;
-  EXPECT_EQ(Choice(Caller::kSidecar), "file in team");
+  EXPECT_EQ(Choice(cluster::Caller::kSidecar), "file in team");
   settings_ = Settings{};
   settings_.context = "x";
-  EXPECT_EQ(Choice(Caller::kSidecar), "file in team");
+  EXPECT_EQ(Choice(cluster::Caller::kSidecar), "file in team");
   settings_.name_space = "given";
-  EXPECT_EQ(Choice(Caller::kDirectExec, "TENURE_NAMESPACE"), "file in given");
-  EXPECT_EQ(Choice(Caller::kDirectExec, "POD_NAMESPACE"), "file in team");
-  EXPECT_EQ(Choice(Caller::kSidecar, "POD_NAMESPACE"), "file in given");
+  EXPECT_EQ(Choice(cluster::Caller::kDirectExec, "TENURE_NAMESPACE"),
+            "file in given");
+  EXPECT_EQ(Choice(cluster::Caller::kDirectExec, "POD_NAMESPACE"),
+            "file in team");
+  EXPECT_EQ(Choice(cluster::Caller::kSidecar, "POD_NAMESPACE"),
+            "file in given");
 }
 
 TEST(DescribeAccess, IsAUrl) {
@@ -86,16 +90,17 @@ TEST(DescribeAccess, IsAUrl) {
   access.host = "fd00::1";
   access.port = 6443;
   access.path_prefix = "/k8s";
-  EXPECT_EQ(DescribeAccess(access), "https://[fd00::1]:6443/k8s");
+  EXPECT_EQ(cluster::DescribeAccess(access), "https://[fd00::1]:6443/k8s");
   access.tls = false;
   access.host = "api.example";
-  EXPECT_EQ(DescribeAccess(access), "http://api.example:6443/k8s");
+  EXPECT_EQ(cluster::DescribeAccess(access), "http://api.example:6443/k8s");
 }
 
 TEST(OpenAccess, WithoutAKubeconfigEveryWayIsTold) {
   // Read by KubeconfigAccess itself.
   ASSERT_EQ(setenv("KUBECONFIG", "/nonexistent/config", 1), 0);
-  const auto opened = OpenAccess({}, {}, {}, Caller::kSidecar);
+  const auto opened =
+      cluster::OpenAccess({}, {}, {}, cluster::Caller::kSidecar);
   ASSERT_FALSE(opened.has_value());
   EXPECT_THAT(opened.error().message, testing::HasSubstr("--kubeconfig"));
   EXPECT_THAT(opened.error().message, testing::HasSubstr("service account"));
@@ -104,7 +109,8 @@ TEST(OpenAccess, WithoutAKubeconfigEveryWayIsTold) {
 TEST(OpenAccess, ASubcommandWithoutAKubeconfigIsPointedToTheDevServer) {
   for (const char* const file : {"/nonexistent/config", "/dev/null"}) {
     ASSERT_EQ(setenv("KUBECONFIG", file, 1), 0);
-    const auto opened = OpenAccess({}, {}, {}, Caller::kSubcommand);
+    const auto opened =
+        cluster::OpenAccess({}, {}, {}, cluster::Caller::kSubcommand);
     ASSERT_FALSE(opened.has_value());
     EXPECT_THAT(opened.error().message,
                 testing::HasSubstr("tenure dev --kubeconfig-out"));

@@ -23,7 +23,7 @@
 #include <string>
 #include <thread>
 
-#include "sidecar/exec/process/process_entry.h"
+#include "sidecar/support/os/process_entry.h"
 
 namespace tenure::exec {
 namespace {
@@ -93,7 +93,7 @@ TEST(SignalListedTest, ReachesAllBelowTheRootAndNotTheRoot) {
 
 TEST(SignalListedTest, SparesOneWithAllThatIsBelowIt) {
   const Tree tree;
-  SignalListed(tree.root(), {ReadProcess(tree.child())->name}, SIGUSR1);
+  SignalListed(tree.root(), {os::ReadProcess(tree.child())->name}, SIGUSR1);
   const auto died_of = tree.DiedOf();
   EXPECT_EQ(died_of.at(tree.child()), SIGKILL);
   EXPECT_EQ(died_of.at(tree.grandchild()), SIGKILL);
@@ -108,8 +108,8 @@ TEST(SignalListedTest, DoesNotSpareAnotherThatHasTheNumberNow) {
 TEST(BelowTest, IsAllOfIt) {
   const Tree tree;
   EXPECT_THAT(Below(tree.root()),
-              UnorderedElementsAre(ReadProcess(tree.child())->name,
-                                   ReadProcess(tree.grandchild())->name));
+              UnorderedElementsAre(os::ReadProcess(tree.child())->name,
+                                   os::ReadProcess(tree.grandchild())->name));
   tree.DiedOf();
 }
 
@@ -159,8 +159,8 @@ TEST(SignalDescendantsTest, ReachesAProcessWhoseFirstThreadHasEnded) {
     }).detach();
     ::syscall(SYS_exit, 0);  // of this thread alone
   }
-  while (ReadProcess(pid)->state != 'Z') std::this_thread::yield();
-  EXPECT_TRUE(ReadProcess(pid)->Alive());
+  while (os::ReadProcess(pid)->state != 'Z') std::this_thread::yield();
+  EXPECT_TRUE(os::ReadProcess(pid)->Alive());
   SignalDescendants(::getpid(), {}, SIGUSR1);
   int status = 0;
   ASSERT_EQ(::waitpid(pid, &status, 0), pid);
@@ -234,14 +234,14 @@ TEST(ListedChildrenTest, AreThoseOfEveryThread) {
     looked.wait();
   });
   forked.wait();
-  const auto children = ListedChildren(::getpid());
+  const auto children = os::ListedChildren(::getpid());
   looked.count_down();
   other.join();
   ::kill(of_thread, SIGKILL);
   ::waitpid(of_thread, nullptr, 0);
   ASSERT_TRUE(children);
   EXPECT_THAT(*children, Contains(of_thread));
-  EXPECT_FALSE(ListedChildren(of_thread)) << "it is gone";
+  EXPECT_FALSE(os::ListedChildren(of_thread)) << "it is gone";
 }
 
 // In a mount namespace of its own, another PID namespace's /proc over ours.
@@ -276,7 +276,7 @@ TEST(DescendantsTest, AreFoundAlthoughAnotherProcIsMountedOverOurs) {
     // As a guard does before it starts the command.
     if (!SeesProcesses()) ::_exit(1);
     if (!MountForeignProc()) ::_exit(kNotAllowed);
-    const auto children = ListedChildren(::getpid());
+    const auto children = os::ListedChildren(::getpid());
     const bool listed = children && children->size() == 1;
     const bool found = SignalDescendants(::getpid(), {}, SIGKILL) == 2;
     ::_exit(listed && found ? 0 : 1);

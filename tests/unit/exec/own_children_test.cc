@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "sidecar/exec/process/process_entry.h"
+#include "sidecar/support/os/process_entry.h"
 
 namespace tenure::exec {
 namespace {
@@ -49,7 +49,7 @@ TEST(ReapChildren, ReapsSoManyAndNoMore) {
 TEST(KillOwnChildren, SparesOneByNumberAndStart) {
   const pid_t spared = Sleeper();
   const pid_t other = Sleeper();
-  const auto entry = ReadProcess(spared);
+  const auto entry = os::ReadProcess(spared);
   ASSERT_TRUE(entry);
   KillOwnChildren({entry->name, {other, 1}});
   int status = 0;

@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "sidecar/exec/process/process_entry.h"
 #include "sidecar/support/os/clock.h"
 #include "sidecar/support/os/descriptor.h"
+#include "sidecar/support/os/process_entry.h"
 #include "sidecar/support/os/signals.h"
 
 namespace tenure::exec {
@@ -99,7 +99,8 @@ TEST_F(WatchdogTest, OneThatWasStoppedForLongGoesByTheLatestDeadline) {
   watchdog->SetDeadline(late_);
   ASSERT_EQ(::kill(watchdog->pid(), SIGCONT), 0);
   // Until it has looked at the deadline and waits again.
-  while (ReadProcess(watchdog->pid()).value_or(ProcessEntry{}).state != 'S') {
+  while (os::ReadProcess(watchdog->pid()).value_or(os::ProcessEntry{}).state !=
+         'S') {
   }
   EXPECT_EQ(CodeUnderOrders(&*watchdog, SIGTERM), 128 + SIGTERM);
 }

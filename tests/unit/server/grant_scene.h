@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "sidecar/daemon/coordinator/group_port.h"
 #include "sidecar/daemon/server/grant_exchange.h"
 #include "sidecar/daemon/server/term_grants.h"
+#include "sidecar/kubernetes/ports/group_port.h"
 
 namespace tenure::server {
 
