@@ -1,4 +1,4 @@
-// The processes of `tenure drill`: verbs that no list shows (ARCHITECTURE.md).
+// The processes of `tenure drill`: verbs that no list shows (lab/README.md).
 #include <cstdint>
 #include <string>
 

@@ -9,7 +9,7 @@ LINK = re.compile(r"(?<!!)!?\[[^\]]*\]\(([^)\s]+)\)")
 TARGET = re.compile(r"^([a-z][a-z0-9 -]*):(?!=)", re.MULTILINE)
 COMMAND = re.compile(r"\bmake ((?:[a-z][a-z-]*)(?=[\s`,.;:)]|$))")
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
-FOR_DEVELOPERS = ("docs/development/", "ARCHITECTURE.md", "CONTRIBUTING.md")
+FOR_DEVELOPERS = ("docs/development/", "ARCHITECTURE.md", "CONTRIBUTING.md", "sidecar/", "lab/")
 MANUAL_WORDS = 62_000
 REQUIRED = (
     "README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md",
