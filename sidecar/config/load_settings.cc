@@ -126,10 +126,6 @@ std::vector<FlagSpec> SettingFlags() {
     flags.push_back(FlagSpec{spec.flag, spec.short_flag, spec.value, spec.help,
                              spec.fallback, spec.choices});
   }
-  for (const RetiredSetting& setting : kRetiredSettings) {
-    if (setting.change != nullptr) continue;
-    flags.push_back(FlagSpec{setting.flag, 0, "", "Always on.", ""});
-  }
   flags.push_back(FlagSpec{kConfigFlag, 0, "FILE",
                            "Settings from a YAML file; also TENURE_CONFIG.",
                            "none"});
@@ -156,7 +152,7 @@ LoadedSettings LoadSettings(const ParsedFlags& flags,
     loaded.refused.insert("lease");
   }
   loaded.notes = UnknownVariables(environment);
-  ReportRetiredSettings(file, environment, &loaded);
+  ReportRetiredSettings(file, &loaded);
   return loaded;
 }
 

@@ -14,8 +14,7 @@ namespace tenure::config {
 
 struct RetiredSetting {
   const char* flag;
-  // What differs for a user who had turned it on. Null: it is always on, and
-  // its flag is accepted.
+  // What differs for a user who had turned it on. Null: it is always on.
   const char* change = nullptr;
 };
 
@@ -26,11 +25,8 @@ inline constexpr auto kRetiredSettings = std::to_array<RetiredSetting>({
     {"keep-lost-locks"},
 });
 
-// Reports each retired switch that is on and has a `change`: as a note if
-// `file` has it, and as a problem if a variable has it.
-void ReportRetiredSettings(const GivenValues& file,
-                           const Environment& environment,
-                           LoadedSettings* loaded);
+// Notes each retired switch that is on in `file`, and has a `change`.
+void ReportRetiredSettings(const GivenValues& file, LoadedSettings* loaded);
 
 }  // namespace tenure::config
 

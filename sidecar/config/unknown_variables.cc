@@ -8,7 +8,6 @@
 
 #include "sidecar/config/closest_name.h"
 #include "sidecar/config/exec_flag_table.h"
-#include "sidecar/config/retired_settings.h"
 #include "sidecar/config/setting_table.h"
 #include "sidecar/support/base/text.h"
 
@@ -76,12 +75,6 @@ bool IsOfGrant(std::string_view name) {
           IsDigit(name[kStart.size()]));
 }
 
-bool IsRetired(const std::string& variable) {
-  return std::ranges::any_of(kRetiredSettings, [&](const RetiredSetting& one) {
-    return VariableName(one.flag) == variable;
-  });
-}
-
 // <SERVICE>_SERVICE_HOST, _SERVICE_PORT and _SERVICE_PORT_NAME, _PORT and
 // _PORT_443_TCP with what follows. A Service may be named tenure alone.
 bool IsOfService(std::string_view name) {
@@ -101,7 +94,7 @@ std::vector<std::string> UnknownVariables(const Environment& environment) {
     const std::string name = variable.substr(kPrefix.size());
     if (std::ranges::find(known, name) != known.end() || name == kOfTheBuild ||
         name.starts_with(kOfEachLease) || IsOfGrant(name) ||
-        IsOfService(name) || IsRetired(variable)) {
+        IsOfService(name)) {
       continue;
     }
     const std::string meant = ClosestName(name, known);

@@ -67,18 +67,14 @@ def test_check_passes_a_pod_whose_probes_a_mesh_and_a_launcher_rewrote(admin, tm
     assert check(admin, "--wait --strict")["sidecars"]["notes"] == []
 
 
-def test_the_sockets_are_mounted_again_below_a_volume_at_var_run(admin, tmp_path):  # noqa: F811
+def test_the_sockets_are_mounted_again_below_a_volume_at_var_run(tmp_path):
     """test_equivalence.py has the other two injectors."""
-    *rbac, job = inject([mounting("/var/run/")], tmp_path)[0]
+    job = inject([mounting("/var/run/")], tmp_path)[0][-1]
     mounts = job["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]
     assert mounts[-2:] == [
         {"name": "tenure-status", "mountPath": "/var/run/tenure", "readOnly": True},
         {"name": "tenure-control", "mountPath": "/var/run/tenure-control", "readOnly": True},
     ]
-    del mounts[-2:]
-    admin.apply(*rbac, job)
-    (note,) = check(admin, "--wait --strict")["workloads"]["notes"]
-    assert note["hazard"] == "hidden-sockets"
 
 
 @pytest.mark.injection

@@ -15,7 +15,7 @@ import test_check_leaders as leaders
 import test_check_symptoms as symptoms
 import test_hazards
 import yaml
-from hazard_cases import guarded, mounting
+from hazard_cases import guarded
 from policy_reload import wait_for_reload
 from remedy_cases import ADD_FLAG, REMEDIES, Object, Remedy
 from test_check import FAILED, FORBIDDEN, GATE, admin, check, started  # noqa: F401
@@ -56,7 +56,6 @@ def warning(remedy: Remedy, folder: pathlib.Path) -> str:
 
 def test_every_hazard_has_a_test_of_its_remedy() -> None:
     need_a_cluster = {
-        "hidden-sockets": test_injecting_again_uncovers_the_sockets,
         "refused-sidecar": test_a_policy_admits_the_sidecar_with_the_printed_setting,
         "ignored-setting": test_a_setting_of_the_tenure_is_noted_until_the_pods_have_it,
         "stuck-pod": symptoms.test_a_job_whose_container_cannot_be_created_is_stuck,
@@ -128,19 +127,6 @@ def test_an_own_account_takes_the_role_from_the_neighbors(
     deploy(team, *remedy.follow(warning(remedy, team.folder)))
     eventually(lambda: accounts() == ["own"])
     check(team, "--wait --strict")
-
-
-@pytest.mark.thorough
-def test_injecting_again_uncovers_the_sockets(team: Any) -> None:
-    objects = inject([mounting("/var/run")], team.folder)[0]
-    mounts = objects[-1]["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]
-    mounts[:] = [one for one in mounts if not one["mountPath"].startswith("/var/run/")]
-    team.apply(*objects)
-    (note,) = advice(team)
-    assert note["hazard"] == "hidden-sockets" and "inject the manifest again" in note["remedy"]
-    team.run("kubectl delete job x")
-    deploy(team, *objects)
-    assert advice(team) == []
 
 
 def require_of_containers(team: Any, condition: str) -> None:

@@ -202,8 +202,7 @@ void CoreOracle::CheckNote(const Request& request) {
   const bool withdraws = write.wanted == "";
   const bool own_wish = !write.wanted || withdraws ||
                         write.wanted == JobRequest(options_.identity) ||
-                        write.wanted == Wish(options_.identity, false) ||
-                        write.wanted == Wish(options_.identity, true);
+                        write.wanted == options_.identity;
   Expect(write.note_only && write.write.empty() && !write.generation &&
              own_wish && write.dry_run == (request.kind == RequestKind::kCheck),
          "S11: a note changes nothing else");

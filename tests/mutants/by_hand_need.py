@@ -35,11 +35,6 @@ MUTANTS = {
         "kernel_.promises().OutlastsWorkBy(now)",
         "Duration{0}",
     ),
-    "a-seldom-wish-is-like-any-other": (
-        DEMAND,
-        "IsSeldom(record.wanted) ? kSeldomRequestWait : Duration{0};",
-        "Duration{0};",
-    ),
     "two-polls-request-the-lease": (
         DEMAND,
         "kPollsToRequest = 3;",

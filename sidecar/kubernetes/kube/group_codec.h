@@ -18,10 +18,6 @@ namespace tenure::kube {
 inline constexpr char kGroupLabel[] = "tenure.dev/group";
 // On the Leases of runs, which members do not watch.
 inline constexpr char kRunsLabel[] = "tenure.dev/runs-of";
-// On a member's Lease: the format of what it stores. Beside a member without
-// it, 0.5.0 plans shards differently.
-inline constexpr char kFormatAnnotation[] = "tenure.dev/format";
-inline constexpr char kFormat[] = "5";
 
 // `object[key]`, if it is a time.
 std::optional<WallTime> TimeIn(const nlohmann::json& object, const char* key);

@@ -258,7 +258,6 @@ std::string EncodeLease(const std::string& name_space, const std::string& name,
   }
   if (!group.empty()) ObjectAt(metadata, "labels")[kGroupLabel] = group;
   json& annotations = ObjectAt(metadata, "annotations");
-  if (!group.empty()) annotations[kFormatAnnotation] = kFormat;
   if (write.wanted.has_value()) {
     SetOrErase(annotations, kWantedAnnotation, *write.wanted);
   }

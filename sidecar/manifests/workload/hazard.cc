@@ -55,9 +55,6 @@ constexpr auto kHazards = std::to_array<HazardSpec>({
      "{0} mounts {1} read-only, so Tenure's sockets cannot be mounted below "
      "/run, to which /var/run links in most images",
      "make that mount writable, or mount only the files that it needs"},
-    {"hidden-sockets", kNote,
-     "the volume at /var/run can hide Tenure's sockets from {0}",
-     "inject the manifest again, or render it with the current library chart"},
     {"refused-sidecar", kWarning,
      "a policy admits its pods only without the sidecar: {0}",
      "set tenure.dev/resources: limits.cpu=200m if the policy requires a CPU "

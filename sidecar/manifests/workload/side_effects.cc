@@ -32,10 +32,6 @@ void AddMountHazards(const Subject& subject, std::vector<Hazard>* found) {
           MakeHazard("read-only-run", path + ".volumeMounts", {name, folder})
               .NoteUnless(!doubtful));
     }
-    if (!MissingMountsBelowVarRun(*container).empty()) {
-      found->push_back(
-          MakeHazard("hidden-sockets", path + ".volumeMounts", {name}));
-    }
   }
 }
 

@@ -143,16 +143,6 @@ TEST_F(DemandRule, PollsDoNotCountAgainstAWorkingOrANewHolder) {
   }
 }
 
-TEST_F(DemandRule, AHolderWithoutReportsIsToldThatWePollSeldom) {
-  record_.generation = "8";
-  Poll(3);
-  EXPECT_EQ(Requested(), "pod_uid_1 seldom");
-  demand_.OnExec("a", Now());
-  EXPECT_EQ(Requested(), "pod_uid_1");
-  Poll(20, seconds(1));
-  EXPECT_EQ(Requested(), "pod_uid_1");
-}
-
 TEST_F(DemandRule, AHolderGivesWayOnceItsOwnDemandHasEnded) {
   record_.wanted = "standby";
   demand_.OnAcquired(Now());
@@ -281,15 +271,6 @@ TEST_F(DemandRule, AJobMarksItsRequestToAnIdleHolderWhileItWaits) {
   EXPECT_FALSE(demand_.Replaces(Requested(), record_)) << "a copy's mark";
 }
 
-TEST_F(DemandRule, ASeldomRequestLeavesTheHolderTimeForItsTick) {
-  Pass(hours(1));
-  record_.wanted = Wish("standby", true);
-  See();
-  EXPECT_EQ(GivesWayIn(), seconds(90));
-  Poll(3, seconds(60));
-  EXPECT_EQ(GivesWayIn(), seconds(90));
-}
-
 TEST_F(DemandRule, TheTargetOfAHandOverGetsTimeToStart) {
   Poll(1);
   Pass(hours(1));
@@ -306,8 +287,6 @@ TEST_F(DemandRule, AFreeLeaseGoesToTheRequesterThenToPodsThatPoll) {
   EXPECT_EQ(AcquireDelay(), seconds(1));
   Poll(1);
   Pass(hours(1));
-  EXPECT_EQ(AcquireDelay(), seconds(0));
-  record_.wanted = Wish("standby", true);
   EXPECT_EQ(AcquireDelay(), seconds(0));
   record_.wanted = "standby";
   EXPECT_EQ(AcquireDelay(), seconds(1));

@@ -89,15 +89,18 @@ TEST(Notes, AreWithdrawnAtShutdownInOneAttempt) {
 }
 
 TEST(Notes, AreKeptByAHolderThatIsAboutToGrantThem) {
-  Bench bench(Yielding());
+  AuthorityOptions options = Yielding();
+  options.step_aside_after = seconds(90);
+  Bench bench(options);
   bench.Step(Watched{true});
   bench.Acquire();
   bench.Step(Watched{false});
   // The hourly removal is due at renewal 1,801.
   while (bench.core.Snapshot().renewals < 1810) {
     if (bench.core.Snapshot().renewals == 1795) {
+      bench.Step(Asked{bench.now.instant, true});
       bench.server.EditByHand(
-          [](LeaseRecord* record) { record->wanted = Wish("standby", true); });
+          [](LeaseRecord* record) { record->wanted = "standby"; });
     }
     bench.Run(seconds(2));
     while (bench.request) bench.Deliver();
@@ -133,16 +136,14 @@ TEST(Notes, IncludeNoDryRunWithoutPermissionToContend) {
   EXPECT_FALSE(RunUntil(bench, RequestKind::kCheck, seconds(3)));
 }
 
-TEST(Notes, ReplaceOnlyASeldomRequestOfAnotherPod) {
-  for (const bool seldom : {true, false}) {
-    Bench bench(Yielding());
-    LeaseRecord held = Bench::HeldBy("pod_uid_2");
-    held.write = "pod_uid_2:00";
-    held.wanted = Wish("pod_uid_3", seldom);
-    bench.server.CreateByHand(held);
-    bench.Step(Watched{true});
-    EXPECT_EQ(RunUntil(bench, RequestKind::kWant, seconds(3)), seldom);
-  }
+TEST(Notes, LeaveTheRequestOfAnotherPod) {
+  Bench bench(Yielding());
+  LeaseRecord held = Bench::HeldBy("pod_uid_2");
+  held.write = "pod_uid_2:00";
+  held.wanted = "pod_uid_3";
+  bench.server.CreateByHand(held);
+  bench.Step(Watched{true});
+  EXPECT_FALSE(RunUntil(bench, RequestKind::kWant, seconds(3)));
 }
 
 // Whether the standby sends a note when its watch shows a renewal.

@@ -87,11 +87,9 @@ TEST(LeaseRecord, ThePresentHolderWroteOnlyIfTheMarkIsWhollyItsOwn) {
   EXPECT_FALSE(WrittenByHolder(record));
 }
 
-TEST(LeaseRecord, AWishNamesWhoHasItAndWhetherItIsOneOfManyQuestions) {
-  for (const bool seldom : {true, false}) {
-    const std::string wish = Wish("pod_uid_1", seldom);
+TEST(LeaseRecord, AWishNamesWhoHasIt) {
+  for (const char* wish : {"pod_uid_1", "pod_uid_1 job", "pod_uid_1 seldom"}) {
     EXPECT_EQ(WhoWishes(wish), "pod_uid_1");
-    EXPECT_EQ(IsSeldom(wish), seldom);
   }
   EXPECT_EQ(WhoWishes(""), "");
 }

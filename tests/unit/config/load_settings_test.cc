@@ -164,9 +164,7 @@ TEST_F(LoadSettingsTest, AMisspeltVariableIsNoted) {
 
 TEST_F(LoadSettingsTest, RetiredSettingsThatChangeNothingAreIgnored) {
   WriteFile("busyUntilProof: false\nkeepLostLocks: false\n");
-  environment_["TENURE_BUSY_UNTIL_PROOF"] = "false";
-  environment_["TENURE_KEEP_LOST_LOCKS"] = "true";
-  EXPECT_THAT(Loaded({"--keep-lost-locks"}).notes, IsEmpty());
+  EXPECT_THAT(Loaded({}).notes, IsEmpty());
 }
 
 TEST_F(LoadSettingsTest, ARemovedSwitchThatIsOnOpensOnlyInAFile) {
@@ -174,10 +172,8 @@ TEST_F(LoadSettingsTest, ARemovedSwitchThatIsOnOpensOnlyInAFile) {
   EXPECT_THAT(
       Loaded({}).notes,
       ElementsAre(HasSubstr("busyUntilProof: this setting was removed")));
-  environment_["TENURE_BUSY_UNTIL_PROOF"] = "1";
-  EXPECT_THAT(Load({}).error(),
-              ElementsAre(HasSubstr("TENURE_BUSY_UNTIL_PROOF: this setting")));
   EXPECT_FALSE(ParseFlags(SettingFlags(), {"--busy-until-proof"}));
+  EXPECT_FALSE(ParseFlags(SettingFlags(), {"--keep-lost-locks"}));
 }
 
 TEST_F(LoadSettingsTest, EverySettingHasAFlagAVariableAndAKey) {

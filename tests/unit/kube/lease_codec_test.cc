@@ -172,11 +172,6 @@ TEST(EncodeLeaseTest, RestatesItsOwnFieldsAndTheCompareAndSwap) {
   EXPECT_EQ(sent.write, "pod-b:abcd");
 }
 
-TEST(EncodeLeaseTest, AMembersLeaseNamesItsFormat) {
-  EXPECT_THAT(EncodeLease("team", "g.member.a", Renewal(), "g"),
-              HasSubstr(R"("tenure.dev/format":"5")"));
-}
-
 TEST(EncodeLeaseTest, ARunIsRecordedAndThenKept) {
   LeaseWrite write = Renewal();
   write.runs = RunLog{"bill-2 now pod-a 0", "bill-1"};

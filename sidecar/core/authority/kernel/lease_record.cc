@@ -6,7 +6,7 @@
 namespace tenure {
 namespace {
 
-constexpr std::string_view kSeldom = " seldom";
+constexpr std::string_view kSeldom = " seldom";  // only in stored requests
 constexpr std::string_view kForJob = " job";
 
 }  // namespace
@@ -48,10 +48,6 @@ std::string WriteMark(const std::string& identity, const Entropy& entropy) {
   return mark;
 }
 
-std::string Wish(const std::string& identity, bool seldom) {
-  return seldom ? identity + std::string(kSeldom) : identity;
-}
-
 std::string JobRequest(const std::string& identity) {
   return identity + std::string(kForJob);
 }
@@ -60,11 +56,9 @@ bool IsForJob(std::string_view request) { return request.ends_with(kForJob); }
 
 std::string_view WhoWishes(std::string_view wish) {
   if (IsForJob(wish)) wish.remove_suffix(kForJob.size());
-  if (IsSeldom(wish)) wish.remove_suffix(kSeldom.size());
+  if (wish.ends_with(kSeldom)) wish.remove_suffix(kSeldom.size());
   return wish;
 }
-
-bool IsSeldom(std::string_view wish) { return wish.ends_with(kSeldom); }
 
 const char* ActivityName(Activity activity) {
   static constexpr const char* kNames[] = {"", "idle", "watch", "command"};

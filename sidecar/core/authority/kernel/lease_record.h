@@ -78,12 +78,10 @@ bool ReleasedByTenure(const LeaseRecord& record);
 // tell which write it was (S5). "<identity>:<32 hex digits>".
 std::string WriteMark(const std::string& identity, const Entropy& entropy);
 
-// The value of kWantedAnnotation: a standby whose application needs the lease.
-// `seldom`: the application asks only occasionally instead of waiting.
-std::string Wish(const std::string& identity, bool seldom);
+// kWantedAnnotation has the identity of a standby whose application needs the
+// lease, and maybe a suffix.
 std::string_view WhoWishes(std::string_view wish);  // the identity; "": nobody
-bool IsSeldom(std::string_view wish);
-// The same for an `exec` or a run, which repeats no work of the holder.
+// The request of an `exec` or a run, which repeats no work of the holder.
 std::string JobRequest(const std::string& identity);
 bool IsForJob(std::string_view request);
 

@@ -22,11 +22,6 @@ constexpr Duration kLongestRound = std::chrono::minutes(2);
 constexpr Duration kPollSpacing = std::chrono::milliseconds(2500);
 // A client may close its watch only to open the next one.
 constexpr Duration kReopenWithin = std::chrono::milliseconds(500);
-// A "seldom" request is made without evidence that the holder is idle, after as
-// little as one poll. The holder's application gets this long to poll, too.
-constexpr Duration kSeldomRequestWait = std::chrono::seconds(90);
-// The threshold for "seldom" that such holders use by default.
-constexpr Duration kSeldomPolls = std::chrono::seconds(5);
 // Until then, a holder whose application has not asked is taken to be starting.
 constexpr Duration kStuckAfter = std::chrono::minutes(1);
 constexpr int kJobsUnderRequest = 2;
@@ -41,8 +36,7 @@ Duration Left(Duration of, const std::optional<Instant>& since,
 
 int Urgency(const std::string& request) {
   if (request.empty()) return 0;
-  if (IsSeldom(request)) return 1;
-  return IsForJob(request) ? 3 : 2;
+  return IsForJob(request) ? 2 : 1;
 }
 
 }  // namespace
@@ -105,7 +99,6 @@ void Demand::OnPoll(const Instant& now) {
   if (Left(kPollSpacing, counted_, now) == Duration{0}) {
     counted_ = now;
     poll_awaits_renewal_ = true;
-    polls_seldom_ = Left(kSeldomPolls, polled_, now) == Duration{0};
   }
   polled_ = now;
 }
@@ -117,9 +110,8 @@ void Demand::OnPollInTerm(const Instant& polled) {
 
 void Demand::OnRecord(const LeaseRecord& before, const LeaseRecord& after,
                       const Instant& now) {
-  if (after.wanted != before.wanted) {
-    request_seen_ = now;
-    if (WhoWishes(after.wanted) != identity_) requested_ = false;
+  if (after.wanted != before.wanted && WhoWishes(after.wanted) != identity_) {
+    requested_ = false;
   }
   if (after.activity != before.activity) activity_seen_ = now;
   if (after.holder != identity_) job_works_ = false;
@@ -218,9 +210,7 @@ std::string Demand::RequestFor(const LeaseRecord& record,
       (ActivityOf(record) == Activity::kIdle || IsForJob(record.wanted))) {
     return JobRequest(identity_);
   }
-  // A holder that reports no activity has to judge a polling standby itself.
-  return Wish(identity_, ActivityOf(record) == Activity::kUnknown &&
-                             DeclaredFor(now) == Duration{0} && polls_seldom_);
+  return identity_;
 }
 
 bool Demand::Replaces(const std::string& request,
@@ -250,8 +240,6 @@ bool Demand::IsRequested(const LeaseRecord& record, Duration write) const {
 Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,
                             bool owes_turn) const {
   if (!Yields()) return Duration::max();
-  const Duration wait =
-      IsSeldom(record.wanted) ? kSeldomRequestWait : Duration{0};
   const Duration expected_back =
       IsForJob(record.wanted)
           ? Duration{0}
@@ -264,9 +252,8 @@ Duration Demand::GivesWayIn(const LeaseRecord& record, const Instant& now,
   const bool in_gap = returns_in < Left(kReopenWithin, acquired_, now);
   return std::max({had_turn ? Duration{0} : DeclaredFor(now),
                    in_gap ? returns_in : Duration{0},
-                   Left(wait, request_seen_, now),
                    Left(step_aside_after_, term_left_, now), expected_back,
-                   Left(std::max(step_aside_after_, wait), polled_, now),
+                   Left(step_aside_after_, polled_, now),
                    Left(step_aside_after_, grace_from_, now)});
 }
 
@@ -286,7 +273,7 @@ Duration Demand::AcquireDelay(const LeaseRecord& record, Duration round_trip,
   }
   // Between two polls, only another pod's request is a reason to wait: a tick
   // that falls into the delay runs nowhere.
-  const bool requested = !record.wanted.empty() && !IsSeldom(record.wanted);
+  const bool requested = !record.wanted.empty();
   const bool polls = polled_ || await_decision_;
   if (Needed(now) || (polls && !requested)) return Duration{0};
   // The pod that requested it may first have to finish a slow read.

@@ -128,7 +128,6 @@ class Demand {
   bool holder_stuck_ = false;            // or the last one was
   std::optional<Instant> declaration_ended_;
   std::optional<Instant> polled_;
-  bool polls_seldom_ = true;  // only for holders that report no activity
   std::uint64_t activity_ = 0;
   bool used_ = false;
   std::optional<Instant> term_left_;
@@ -148,7 +147,6 @@ class Demand {
   std::optional<Instant> grace_from_;  // the application may be starting
   bool requested_ = false;  // by this process, not by a copy with its identity
   bool requested_for_job_ = false;
-  Instant request_seen_;
   Instant activity_seen_;  // when the holder's report last changed
   Deadline others_turn_;
 };

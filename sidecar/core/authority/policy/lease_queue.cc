@@ -150,7 +150,7 @@ Duration LeaseQueue::TurnsLimit() const {
 }
 
 Duration LeaseQueue::TurnsElapsed(const Instant& now) const {
-  // Version 0.2 ignores the queue and never removes a dead entry. Beside it, a
+  // client-go ignores the queue and never removes a dead entry. Beside it, a
   // pod that keeps waiting for its turn would starve.
   if (terms_out_of_turn_ == kTermsOutOfTurn) return Duration::max();
   return released_before_ + ShortestElapsed(changed_at_, now);

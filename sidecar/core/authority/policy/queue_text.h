@@ -5,7 +5,7 @@
 //   HASH -              a place that is kept for a pod or process
 //   closed              no process may join
 //
-// Reading skips any other line, and version 0.3 skips the last two.
+// Reading skips any other line.
 //
 // Thread safety: values and pure functions.
 #ifndef TENURE_AUTHORITY_POLICY_QUEUE_TEXT_H_
