@@ -13,6 +13,7 @@ import includes
 import purity
 import pytest
 import required
+import rules
 import sources
 import tree
 import words
@@ -29,6 +30,8 @@ RULES = [
     collisions.namespaces,
     collisions.names_that_meet,
     group_layers.upward_includes,
+    rules.too_many_hazards,
+    rules.too_many_time_constants,
     sources.not_built,
     sources.too_long,
     includes.kernel_independence,
@@ -55,6 +58,12 @@ BUILD = pathlib.Path(os.environ.get("TENURE_BUILD", tree.ROOT / "build/dev"))
 def test_the_repository_has_no(rule):
     problems = rule(tree.ROOT)
     assert not problems, "\n" + "\n".join(problems)
+
+
+def test_the_limits_of_the_rules_leave_no_room():
+    """Also shows that the patterns still find them."""
+    found = rules.hazards(tree.ROOT), rules.time_constants(tree.ROOT)
+    assert found == (rules.HAZARDS, rules.TIME_CONSTANTS), "lower the limits in rules.py"
 
 
 @pytest.mark.parametrize("folder", ["support/base", "core/authority", "core/group", "core/work"])
