@@ -62,8 +62,8 @@ LEADERS = """\
 ## A leader behind a Service
 
 The manifest of the [leader guide](guides/deployments.md) runs on real pods, beside the same program
-in a plain Deployment with one replica, which runs two copies in a rollout unless its strategy is
-`Recreate`. A bad release is rolled back after 30 s.
+in a plain Deployment with one replica, once with the default rolling update, which runs two
+copies at once, and once with `Recreate`. A bad release is rolled back after 30 s.
 Kubernetes replaces a pod on a dead node after five minutes.
 These figures are from one run with {version} on {cpus} cores, which took {minutes:.0f} minutes.
 

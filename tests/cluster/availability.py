@@ -37,7 +37,7 @@ RIDE_OUT = "--ride-out=1m"
 
 # The heading of each workload's column. The StatefulSet gets a row instead.
 COLUMNS = {
-    "plain": "Plain Deployment",
+    "plain": "Rolling update",
     "recreate": "`Recreate`",
     "guarded": "Tenure",
     "patient": f"Tenure with `{RIDE_OUT}`",
@@ -215,6 +215,10 @@ EVENTS = {
 }
 # These mostly wait, so they run beside the others, in a cluster with its own kube-proxy.
 WAITING = "node", "outage"
+# The README's table has these events, below a row that is not measured here. For Tenure, the
+# property `overlap` of tests/sim/rollout proves it.
+IN_README = "crash", "rollout", "node", "outage"
+COPIES = "Two copies run at once | In every rollout | After a deleted pod or a lost node | No | No"
 Rounds = dict[str, list[Result]]  # by workload
 
 
@@ -237,9 +241,9 @@ def short_cell(rounds: list[Result]) -> str:
     if all(one.stalled is False for one in rounds):
         return "Until the rollback"
     if not any(one.recovered for one in rounds):
-        return f"Over {POWER_CUT}"
+        return f"Over {POWER_CUT} s"
     median = statistics.median(one.failed for one in rounds)
-    return f"{median:.0f}" if median >= 10 else f"{round(median, 2):g}"
+    return f"{median:.0f} s" if median >= 10 else f"{round(median, 2):g} s"
 
 
 def row(title: str, rounds: Rounds, text: Callable[[list[Result]], str]) -> str:
@@ -250,11 +254,12 @@ def row(title: str, rounds: Rounds, text: Callable[[list[Result]], str]) -> str:
 def tables(measured: dict[str, Rounds], rounds: int) -> str:
     columns = f"| {' | '.join(COLUMNS.values())} |\n" + "|---" * (len(COLUMNS) + 1) + "|"
     full = [f"| Seconds of failed requests, median (range) of {rounds} {columns}"]
-    short = [f"| {columns}"]
+    short = [f"| {columns}", f"| {COPIES} |"]
     for name, results in measured.items():
         title = EVENTS[name].title
         full.append(row(title, results, cell))
-        short.append(row(title, results, short_cell))
+        if name in IN_README:
+            short.append(row(title, results, short_cell))
         if "stateful" in results:
             in_set = {"guarded": results["stateful"]}
             full.append(row(f"{title}, in a StatefulSet", in_set, cell))

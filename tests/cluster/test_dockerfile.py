@@ -22,7 +22,6 @@ def built():
 
 def in_the_tutorial(script):
     block, _ = manual.commands(TUTORIAL, "Install the CLI")
-    assert block == manual.commands("README.md", "Tenure")[0]
     *_, image = arguments(block.splitlines()[1], "docker run")
     # The braces make the shell read the whole script before a command can consume it.
     return dockerfile.run(image, stdin=f"set -euo pipefail; {{\n{script}\n}} 2>&1 </dev/null\n")

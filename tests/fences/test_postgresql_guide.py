@@ -46,18 +46,6 @@ def test_a_fenced_table_accepts_the_holder_and_rejects_its_predecessor(terminal)
     assert terminal.run("psql -Atc \"SELECT to_regnamespace('tenure')\"") == "\n"
 
 
-def test_the_readmes_fence_admits_only_the_command_under_the_lease(terminal):
-    terminal.environment["PGDATABASE"] = "shop"
-    setup = "".join(commands("docs/guides/fence-a-database.md", "PostgreSQL"))
-    terminal.run(setup.partition("tenure fence")[0])
-    (terminal.folder / "manage.py").write_text("#!/bin/sh\npsql -c 'DELETE FROM invoice'\n")
-    (terminal.folder / "manage.py").chmod(0o755)
-    terminal.start("tenure run --embedded --lease billing")
-    (example,) = (text for text in commands("README.md", "Examples") if "postgres" in text)
-    assert "DELETE 0" in terminal.run(example)
-    assert "denied" in terminal.run("PGUSER=billing_job ./manage.py bill", code=1)
-
-
 def test_the_clients_page_prepares_the_database_for_its_example(terminal):
     pytest.importorskip("psycopg")
     page = "clients/README.md"

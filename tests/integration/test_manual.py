@@ -4,10 +4,12 @@ import re
 
 import pytest
 import yaml
+from tests.harness import front_page
 from tests.harness.manual import BLOCK, ROOT, Terminal, blocks, commands, shown
 from tests.harness.waiting import eventually
 
 TUTORIAL = "docs/getting-started.md"
+MAINTENANCE = "docs/operations/maintenance.md"
 TIMINGS = "docs/guides/lease-timings.md"
 
 
@@ -44,6 +46,15 @@ def test_the_drill_draws_its_timeline(terminal):
 
 
 @pytest.mark.quick
+def test_the_readmes_first_screen_and_its_cronjob_agree_with_the_guide():
+    ((_, _, guide),) = blocks("docs/guides/cronjobs.md", "Annotate the CronJob")
+    assert front_page.MANIFEST == guide
+    _, cronjob = yaml.safe_load_all(guide)
+    _, _, excerpt = blocks("README.md", "Tenure")[0]
+    assert yaml.safe_load(excerpt) == cronjob["spec"]["jobTemplate"]["spec"]["template"]["metadata"]
+
+
+@pytest.mark.quick
 def test_the_readmes_schedule_lock_and_shards_run(terminal):
     programs = {
         "bill": 'echo "billing for $TENURE_SCHEDULED_TIME"',
@@ -53,8 +64,7 @@ def test_the_readmes_schedule_lock_and_shards_run(terminal):
     for name, text in programs.items():
         (terminal.folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (terminal.folder / name).chmod(0o755)
-    # tests/fences runs the example that needs a database.
-    schedule, lock, shards, _ = commands("README.md", "Examples")
+    schedule, lock, shards = commands("README.md", "Examples")
     sidecar = "tenure run --embedded --group shop"
     assert f"`{sidecar}`" in (ROOT / "README.md").read_text(encoding="utf-8")
     terminal.start(sidecar)
@@ -71,18 +81,20 @@ def test_the_readmes_schedule_lock_and_shards_run(terminal):
 
 
 def test_a_lease_moves_between_two_local_contenders(terminal):
-    server, first, second = commands(TUTORIAL, "Run two contenders")[0].splitlines()
+    contenders, move = commands(MAINTENANCE, "Try it without a cluster")
+    server, first, second = contenders.splitlines()
     terminal.start(server)
     eventually((terminal.folder / "dev.kubeconfig").exists)
     terminal.start(first)
     eventually(lambda: "held, generation" in terminal.run("tenure status --instance a || :"))
     terminal.start(second)
     eventually(lambda: "held by a" in terminal.run("tenure status --instance b || :"))
-    assert "b holds lease demo" in terminal.follow(TUTORIAL, "Move the lease")
+    assert "b holds lease demo" in terminal.run(move)
 
 
 def test_a_command_runs_without_a_lease(terminal):
-    assert "no lease needed" in terminal.follow(TUTORIAL, "Run without a lease").splitlines()
+    output = terminal.follow("docs/reference/exec.md", "Without a lease")
+    assert "no lease needed" in output.splitlines()
 
 
 def test_a_quoted_command_line_gets_a_hint(terminal):
@@ -104,16 +116,9 @@ def test_each_guide_has_its_own_service_account():
     assert pages
 
 
-@pytest.mark.parametrize(
-    ("page", "heading"),
-    [
-        ("docs/guides/deployments.md", "Poll without a client library"),
-        ("docs/guides/read-the-generation.md", "Ask before each write"),
-    ],
-)
-def test_an_application_reads_the_token_with_curl(terminal, holder, page, heading):
+def test_an_application_reads_the_token_with_curl(terminal, holder):
     terminal.environment["TENURE_SOCKET"] = holder.status_socket
-    output = terminal.follow(page, heading)
+    output = terminal.follow("docs/guides/read-the-generation.md", "Ask before each write")
     assert int(output.split()[0]) == holder.generation()
 
 

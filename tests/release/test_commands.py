@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 from tests.harness.front_page import PUSH
-from tests.harness.manual import commands
+from tests.harness.manual import commands, shown
 from tests.harness.project import IMAGE, VERSION
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -26,10 +26,10 @@ PREPARE = "mount -t tmpfs none /run; ip link set lo up\n"
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can create namespaces")
 
 
-def line(start):
-    """The command in the README's block for Debian that begins with `start`."""
-    _, block, _ = commands("README.md", "Tenure")
-    (found,) = (text for text in block.splitlines() if text.startswith(start))
+def line(start, page="README.md", heading="Tenure"):
+    """The command of that section that begins with `start`."""
+    lines = "".join(commands(page, heading)).splitlines()
+    (found,) = (text for text in lines if text.startswith(start))
     return found
 
 
@@ -67,7 +67,7 @@ def shell(tmp_path, alone):
 def test_make_run_holds_a_lease_until_ctrl_c(shell, tmp_path):
     (tmp_path / "typed").write_text(line("make run"))
     # With job control, the command has a process group that receives Ctrl-C.
-    _, _, requests = commands("README.md", "Tenure")
+    _, jobs = commands("README.md", "Tenure")
     output = shell(
         f"""
         set -m
@@ -77,13 +77,14 @@ def test_make_run_holds_a_lease_until_ctrl_c(shell, tmp_path):
           kill -0 $! || {{ cat ~/log; exit 1; }}
           sleep 0.2
         done
-        {requests}
+        ( {jobs} ) 2>&1
         kill -INT -- -$!
         timeout 60 sh -c 'while pgrep -x "tenure|tenure-lab"; do sleep 0.1; done' >&2
         """,
         apart=True,
     )
-    assert output.splitlines() == re.findall(r"curl .*# (.*)", requests)
+    assert len(re.findall(r"(?m)^billing in [ab]$", output)) == 1, output
+    assert shown("README.md", "Tenure")[1] in output
     assert "Released lease" in (tmp_path / "log").read_text()
 
 
@@ -107,7 +108,7 @@ def test_the_tutorials_probe_fails_while_the_api_server_is_paused(shell):
 
 
 def test_make_install_fills_the_home_folder(shell, tmp_path):
-    shell(line("make install"))
+    shell(line("make install", "docs/getting-started.md", "Install the CLI"))
     for program in ("tenure", "kubectl-tenure"):
         assert shell(f"~/.local/bin/{program} version").startswith(f"tenure {VERSION} ")
     assert shell("~/.local/bin/tenure-lab plan")
