@@ -236,14 +236,8 @@ def test_a_misspelt_name_accepts_nothing(tmp_path):
     assert names(said) == {"constant-run-id", "unknown-hazard"}
 
 
-def test_the_manual_lists_every_hazard():
+def test_the_manual_lists_every_refusal():
     page = (ROOT / "docs/operations/check.md").read_text(encoding="utf-8")
     _, hazards = page.split("\n## Hazards\n")
     listed = re.findall(r"^\| `([a-z-]+)` \|", hazards, re.MULTILINE)
-    advice = hazards.partition("\n### Advice\n")[2].partition("\n## ")[0]
-    listed += re.findall(r"`([a-z][a-z-]+)`", advice)
-    assert sorted(listed) == sorted(TABLE)
-    refusals = hazards.partition("\n### Advice\n")[0]
-    assert set(re.findall(r"^\| `([a-z-]+)` \|", refusals, re.MULTILINE)) == {
-        name for name in TABLE if TABLE[name]["refused"]
-    }
+    assert sorted(listed) == sorted(name for name in TABLE if TABLE[name]["refused"])

@@ -63,10 +63,9 @@ def injected(replicas, heading, without=(), command=None):
     """The command that `tenure inject` makes of the guide's manifest with a recipe's changes."""
     manifest = manual.blocks(GUIDE, "Run a script in three replicas")[0][2]
     account, deployment = yaml.safe_load_all(on_request(manifest))
-    changes = yaml.safe_load(manual.blocks(GUIDE, heading)[0][2])
+    changes, fields = (yaml.safe_load(text) for _, _, text in manual.blocks(GUIDE, heading))
     pod = deployment["spec"]["template"]
-    pod["spec"]["containers"][0]["command"] = command or changes["command"]
-    del changes["command"]
+    pod["spec"]["containers"][0]["command"] = command or fields["command"]
     pod["metadata"]["annotations"] |= changes
     for name in without:
         del pod["metadata"]["annotations"][f"tenure.dev/{name}"]
