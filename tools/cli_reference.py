@@ -15,6 +15,8 @@ FLAG_LIST = re.compile(rf"^\n\S.*:\n(?:{FLAG.pattern})+", re.MULTILINE)  # with 
 SUBCOMMAND_LIST = re.compile(r"^(\S.*:)\n((?:  [a-z][a-z-]*  +.+\n)+)", re.MULTILINE)
 NAME = r"--(?:\[no-\])?([a-z-]+)"
 SHARED_FROM = 4  # A flag that so many subcommands describe alike stands once.
+# Groups of subcommands that have a guide, or need none. This page only names them.
+ONLY_NAMED = "Develop and test:", "Other:", "Called by injected pods:"
 # Flags that a section of the manual describes in full. This page names them, and links to it.
 DESCRIBED_IN = {
     "inject": {
@@ -27,12 +29,6 @@ DESCRIBED_IN = {
         ),
         "[Replicas](annotations.md#replicas)": "replicas",
         "[Permissions](annotations.md#permissions)": "rbac",
-    },
-    "plan": {
-        "[As for the sidecar](configuration.md#times)": (
-            "preset ride-out stop-budget renew-deadline renew-interval min-renew-interval "
-            "drift-allowance foreign-contenders"
-        ),
     },
 }
 INTRODUCTION = """\
@@ -90,6 +86,10 @@ def section(name: str, text: str, shared: list[str]) -> str:
         for link, flags in linked.items():
             names = ", ".join(f"`--{flag_name(flag)}`" for flag in flags)
             footer += f"\n{link}: {names}.\n"
+    if name == "exec":
+        # The notes after its flags summarize a page of the manual.
+        text = text[: list(FLAG.finditer(text))[-1].end()]
+        footer += "\n[`tenure exec`](exec.md) describes its variables, exit codes and limits.\n"
     return f"\n## tenure {name}\n\n```text\n{text.rstrip()}\n```\n{footer}"
 
 
@@ -99,12 +99,14 @@ def render(program: pathlib.Path) -> str:
         heading: re.findall(r"^  (\S+)", lines, re.MULTILINE)
         for heading, lines in SUBCOMMAND_LIST.findall(listed)
     }
-    if not groups:
-        sys.exit(f"`{program} help` lists no subcommands")
+    if not groups.keys() > set(ONLY_NAMED):
+        sys.exit(f"`{program} help` lacks a group of subcommands: correct ONLY_NAMED")
+    others = ", ".join(f"`{name}`" for heading in ONLY_NAMED for name in groups.pop(heading))
     rows = [
         f"- {heading} {', '.join(f'[`{name}`](#tenure-{name})' for name in names)}\n"
         for heading, names in groups.items()
     ]
+    rows.append(f"- See their `--help`: {others}\n")
     texts = {name: help_text(program, name) for names in groups.values() for name in names}
     uses = collections.Counter(flag for text in texts.values() for flag in FLAG.findall(text))
     shared = [flag for flag, count in uses.items() if count >= SHARED_FROM]
