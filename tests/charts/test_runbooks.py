@@ -99,6 +99,7 @@ def without_kubelet(script, pod, process):
 def test_every_block_of_commands_has_a_test():
     here = pathlib.Path(__file__)
     source = here.read_text() + here.with_name("test_restore.py").read_text()
+    source += (ROOT / "tests/integration/test_manual.py").read_text()
     tested = {(globals()[page], title) for page, title in re.findall(r'([A-Z]+), "(.+?)"', source)
               if page in globals()}  # fmt: skip
     jobs = here.with_name("test_overdue_jobs.py").read_text()

@@ -8,7 +8,7 @@ import re  # noqa: E402
 
 import pytest  # noqa: E402
 from psycopg2.extensions import parse_dsn  # noqa: E402
-from tests.harness.manual import ROOT, Terminal, commands, shown  # noqa: E402
+from tests.harness.manual import ROOT, Terminal, shown  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 GUIDE = "docs/guides/fence-a-table.md"
