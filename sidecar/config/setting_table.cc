@@ -170,13 +170,15 @@ const auto kTable = std::to_array<SettingSpec>({
      "find it by the same flag or variable."},
     {kLocal, "status-socket", 0, &Settings::status_socket, "PATH",
      "/run/tenure/tenure.sock; outside a pod "
-     "$XDG_RUNTIME_DIR/tenure/tenure.sock, or where that is unset, "
+     "$XDG_RUNTIME_DIR/tenure/tenure.sock, or where that is unset and the user "
+     "is not root, "
      "~/.local/state/tenure/tenure.sock",
      "Unix socket that serves the generation, to every process that can enter "
      "its directory. none: no socket."},
     {kLocal, "control-socket", 0, &Settings::control_socket, "PATH",
      "/run/tenure-control/control.sock; outside a pod "
-     "$XDG_RUNTIME_DIR/tenure/control.sock, or where that is unset, "
+     "$XDG_RUNTIME_DIR/tenure/control.sock, or where that is unset and the "
+     "user is not root, "
      "~/.local/state/tenure/control.sock",
      "Unix socket for `tenure exec`, `tenure release`, and the client "
      "libraries' runs, locks and shards. none: no socket. If its default "
