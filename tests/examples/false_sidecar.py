@@ -16,10 +16,12 @@ BETWEEN_DRIPS = 0.1  # a whole answer takes longer than any test waits
 def document(certainty, generation="42", left=HOUR_MS, identity=HOLDER, lease="job"):
     told = {"lease": lease, "identity": identity, "certainty": certainty}
     if certainty == "held":
-        told["generation"] = generation
+        told |= {"generation": generation, "grant": "g-1", "holder": identity}
+    else:
+        told |= {"error": certainty, "reason": certainty}
     told["remainingMs"] = {"toRenewBy": left, "toValidUntil": left + 1000}
     # A name that somebody chose to look like fields.
-    told["holder"] = '","identity":"x","generation":"99","remainingMs":{"toRenewBy":9999},'
+    told["wantedBy"] = '","identity":"x","generation":"99","remainingMs":{"toRenewBy":9999},'
     return json.dumps(told, separators=(",", ":")).encode()
 
 
@@ -39,7 +41,8 @@ def standby():
 
 
 def refused(error):
-    return answer(404, json.dumps({"error": error}, separators=(",", ":")).encode())
+    told = {"error": error, "reason": "lease"}
+    return answer(404, json.dumps(told, separators=(",", ":")).encode())
 
 
 def granted(generation="42", left=10_000, waited=0, draining=False, grant="g-1"):
@@ -130,14 +133,29 @@ NOTHING_CLEAR = (
 )
 
 
+class _Binding:
+    """The connection of a request for a term. As a real one, it stays open after a 200."""
+
+    def __init__(self, connection):
+        self.recv = connection.recv
+        self._connection = connection
+
+    def sendall(self, reply):
+        self._connection.sendall(reply)
+        if reply.startswith(b"HTTP/1.1 200"):
+            self.recv(1)
+
+
 class FalseSidecar:
-    """`act` is what it does with a question; `feed` what the streams get."""
+    """`act` is what it does with a question, a request for a term or a query of a grant;
+    `feed` what the streams get."""
 
     def __init__(self, folder):
         self.act = whole(held())
         self.asked = 0
         # What it does on other paths.
-        self.routes = {b"/v1/term": whole(answer(404, b'no route "/v1/term"\n'))}
+        self.routes = {}
+        self.poll = None  # if set, what it does with a query of a grant that may wait
         self.requests = []
         self.targets = []  # of all requests
         self.address = str(folder / "false.sock")
@@ -183,11 +201,14 @@ class FalseSidecar:
             if b"/v1/watch" in request:
                 self._stream(connection)
                 return
-            if act := self.routes.get(target.partition(b"?")[0]):
+            path = target.partition(b"?")[0]
+            if act := self.routes.get(path):
                 act(connection)
+            elif self.poll and path == b"/v1/grant" and b"wait=" in target:
+                self.poll(connection)
             else:
                 self.asked += 1
-                self.act(connection)
+                self.act(_Binding(connection) if path == b"/v1/term" else connection)
         except OSError:
             pass  # the reader did not wait
         connection.close()
@@ -202,6 +223,10 @@ class FalseSidecar:
 
     def _event(self):
         return b"event: status\ndata: " + document("held", "99") + b"\n\n"
+
+    def count(self, path):
+        """Of the requests so far."""
+        return sum(target.partition("?")[0] == path for target in self.targets)
 
     def streams(self):
         with self._lock:

@@ -17,6 +17,8 @@ event_loops = pytest.mark.parametrize("language", variants("asyncio", "node"))
 
 @pytest.fixture
 def term(scenario, false):
+    """Only the queries of its calls reach `false.act`."""
+    false.poll = says.late(0.05, says.held())
     made = scenario(false.address, "term")
     assert made.hear() == "began job"
     return made
@@ -24,7 +26,7 @@ def term(scenario, false):
 
 @pytest.fixture
 def real_term(scenario, sidecar):
-    """Beside a real sidecar, which allows 256 connections and 32 watches."""
+    """Beside a real sidecar, which limits its connections."""
     holder = sidecar("holder", "--absent-lease", "take", times=("--preset", "default"))
     made = scenario(holder.status_socket, "term")
     assert made.hear() == "began job"
@@ -52,20 +54,6 @@ def test_calls_at_once_share_requests(term, false):
 
 
 @in_process
-def test_terms_at_once_open_few_watches(term, false):
-    open_at_most = []
-
-    def act(connection):
-        open_at_most.append(false.open_streams())
-        says.late(0.05, says.held())(connection)
-
-    eventually(false.streams)
-    false.act = act
-    assert term.say("crowd 40", 120) == "40 ok"
-    assert 1 <= max(open_at_most) <= 4
-
-
-@in_process
 def test_a_call_never_gets_the_answer_to_a_request_sent_before_it(term, false):
     arrived, respond = threading.Event(), threading.Event()
 
@@ -81,12 +69,12 @@ def test_a_call_never_gets_the_answer_to_a_request_sent_before_it(term, false):
     term.tell("call late")
     time.sleep(0.3)  # lets the second call begin while the first request is open
     respond.set()
-    assert term.hear_until("late") == "late not held: standby"
+    assert term.hear_until("late").startswith("late not held")
 
 
 @in_process
 @pytest.mark.parametrize(
-    "reply,expected", [(says.held(), "a 42"), (says.standby(), "a not held: standby")],
+    "reply,expected", [(says.held(), "a 42"), (says.standby(), "a not held")],
     ids=["held", "lost"],
 )  # fmt: skip
 def test_a_process_that_stalls_during_a_request_asks_again(term, false, reply, expected):
@@ -97,11 +85,8 @@ def test_a_process_that_stalls_during_a_request_asks_again(term, false, reply, e
         term.signal(signal.SIGCONT)
         connection.sendall(says.held())
 
-    # Just after the term's own query, so that the next request is the call's.
-    asked = false.asked
-    eventually(lambda: false.feed() or false.asked > asked, pause=0.1)
     false.act = stall
-    assert term.say("call a") == expected
+    assert term.say("call a").partition(":")[0] == expected
 
 
 @pytest.mark.parametrize("language", variants("cpp"))
@@ -134,7 +119,7 @@ def test_a_term_survives_a_loop_that_is_blocked_for_longer_than_a_response_lasts
 
 
 @pytest.mark.parametrize("language", variants("node"))
-def test_a_granted_term_survives_one_blocked_loop_after_another(scenario, false):
+def test_a_term_survives_one_blocked_loop_after_another(scenario, false):
     false.routes[b"/v1/term"] = says.bound(says.granted(left=2000))
     false.routes[b"/v1/grant"] = says.late(0.05, says.granted(left=2000))
     one = scenario(false.address, "term")

@@ -6,6 +6,7 @@ import time
 import false_sidecar as says
 import pytest
 from lease_pause import pause
+from tests.harness import http_socket
 from tests.harness.dev_server import DevServer
 from tests.harness.guarded_writers import WITH_GRANTS, variants
 from tests.harness.process import Process
@@ -156,6 +157,33 @@ def test_a_term_ends_with_its_sidecar(sidecar, scenario, number):
     assert one.say("leave") == "left"
 
 
+@pytest.mark.ci
+def test_a_caller_beyond_the_limit_waits_and_then_gets_a_grant(sidecar, scenario, hand_over, dev):
+    first = sidecar("first", "--absent-lease", "take", **PATIENT)
+    first.wait_for("held")
+    holder, others = holder_of(dev), []
+
+    def post(target):
+        return http_socket.ask(first.status_socket, "POST", target)
+
+    while (reply := post("/v1/term?wait=30s")).status == 200:
+        others.append(reply.json()["grant"])
+    assert (reply.status, reply.json()["reason"]) == (503, "limit")
+    caller = scenario(first.status_socket, "block")
+    assert caller.is_silent(3)
+    for grant in others:
+        assert post(f"/v1/unlock?grant={grant}").status == 200
+    assert caller.hear().startswith("began job")
+    second = sidecar("second", **PATIENT)
+    waiting = scenario(second.status_socket, "block")
+    eventually(lambda: first.status().get("wantedBy"))
+    hand_over()
+    assert caller.hear() == "ended"  # only a grant tells of a handover that has not happened
+    assert waiting.is_silent(1) and holder_of(dev) == holder
+    assert caller.say("leave") == "left"
+    assert waiting.hear().startswith("began job")
+
+
 @pytest.fixture
 def granting(false):
     """A false sidecar that has grants."""
@@ -179,7 +207,7 @@ def test_a_failed_term_is_reported(granting, scenario, language):
     assert unlock.endswith("&code=1") == (language in ("python", "asyncio", "node"))
 
 
-def test_a_granted_term_neither_polls_nor_watches(granting, scenario):
+def test_a_term_neither_polls_nor_watches(granting, scenario):
     one = scenario(granting.address, "block")
     assert one.hear() == "began job 42"
     assert {one.say("call a") for _ in range(20)} == {"a 42"}
@@ -189,20 +217,12 @@ def test_a_granted_term_neither_polls_nor_watches(granting, scenario):
     assert paths <= {"/v1/term", "/v1/grant", "/v1/unlock"}
 
 
-def test_a_term_polls_when_the_sidecar_is_at_its_limit(false, scenario):
-    false.routes[b"/v1/term"] = says.whole(says.denied(503, "limit"))
-    one = scenario(false.address, "block")
-    assert one.hear() == "began job 42"
-    false.act = says.whole(says.standby())
-    assert one.hear() == "ended"
-
-
 @pytest.mark.parametrize(
     "reply",
     [says.denied(409, "lost"), says.denied(503, "uncertain"), says.granted("43")],
     ids=["lost", "uncertain", "another-generation"],
 )
-def test_a_granted_term_ends_with_the_first_refusal_and_stays_ended(granting, scenario, reply):
+def test_a_term_ends_with_the_first_refusal_and_stays_ended(granting, scenario, reply):
     one = scenario(granting.address, "block")
     assert one.hear() == "began job 42"
     granting.routes[b"/v1/grant"] = says.whole(reply)

@@ -251,6 +251,14 @@ def test_a_wait_for_the_lease_names_its_holder(sidecar: Any, program: Start) -> 
         assert len(each.logged("(?i)wait")) == 1
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize("language", ["python", "asyncio", "shell", "cpp"])
+def test_a_wait_at_the_limit_names_it(false: Any, program: Start) -> None:
+    false.routes[b"/v1/term"] = says.late(0.05, says.denied(503, "limit"))
+    term = program(false.address, "block")
+    assert "limit" in eventually(lambda: term.logged("(?i)wait"))[0]
+
+
 @ALL
 @pytest.mark.thorough
 def test_a_wait_for_a_lock_names_its_holder(member: Any, program: Start) -> None:

@@ -38,7 +38,6 @@ def test_a_job_warns_once_of_a_tick_that_was_used_up(
     assert [line.split("'")[1] for line in logged] == warned
     assert all("used up this tick" in line for line in logged)
     assert [b"Tenure-Key: constant" in one for one in false.requests] == [True, True, False]
-    assert [b"Tenure-Keep: yes" in request for request in false.requests] == [True, True, False]
 
 
 @pytest.mark.thorough

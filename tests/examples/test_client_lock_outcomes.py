@@ -202,6 +202,18 @@ def test_leaving_reports_a_loss_but_not_a_missed_query(
     assert {each for each in false.targets if "unlock" in each} == {"/v1/unlock?grant=g-1"}
 
 
+@pytest.mark.ci
+@ALL
+def test_an_unlocked_lock_is_queried_no_more(false: Any, caller: Start) -> None:
+    holder = caller(false.address)
+    false.routes[b"/v1/lock"] = says.bound(says.granted())
+    assert holder.say("lock a 0 0").startswith("locked")
+    assert holder.say("leave") == "left"
+    assert holder.is_silent(0.5)  # a query may be on its way
+    queries = false.count("/v1/grant")
+    assert holder.is_silent(2) and false.count("/v1/grant") == queries
+
+
 # Each program blocks its loop until it reads a line, and fails if that says so.
 BLOCKED = {
     "asyncio": ("a.py", """

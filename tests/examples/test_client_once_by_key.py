@@ -182,7 +182,6 @@ def test_a_lost_run_by_key_stays_connected_and_succeeds_only_by_complete(
     if completes and language != "asyncio":
         one.tell("stop")
     assert re.match("ran a" if completes else "not held: .*[cC]omplete", one.hear())
-    assert "Tenure-Keep: yes" in requests_to(false, "/v1/once")[0]
     eventually(lambda: bound[0].fileno() < 0)
     report, *later = requests_to(false, "/v1/unlock")
     assert ("&code=0 " in report) == completes
@@ -213,8 +212,7 @@ def test_a_run_lapses_only_if_the_program_asks(
     assert one.say("return") == "ran a"
     (request,) = requests_to(false, route)
     assert re.findall(r"(?i)tenure-lapse: (\w+)", request) == [header]
-    assert ("Tenure-Keep: yes" in request) == (route == "/v1/once" and not options)
-    assert "Tenure-Key" not in request
+    assert re.findall(r"(?i)tenure-(\w+):", request) == ["Lapse"]
 
 
 @RUN_ROUTES

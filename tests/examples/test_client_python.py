@@ -45,9 +45,11 @@ def test_a_forked_child_sees_the_loss_of_the_lease(program, false):
 def test_a_forked_child_stops_declaring_demand_when_the_parent_leaves(program, false):
     one = program(CHILD_WAITS)
     assert one.hear() == "child 42"
-    eventually(false.streams)
     assert one.say("leave") == "child saw the end"
-    eventually(lambda: not false.open_streams())
+    eventually(lambda: false.count("/v1/unlock"))
+    assert one.is_silent(0.2)
+    asked = false.asked
+    assert one.is_silent(1.5) and false.asked == asked
 
 
 def test_a_child_that_leaves_the_term_does_not_end_it_for_the_parent(program):
@@ -98,6 +100,19 @@ def test_a_signal_handler_can_ask_during_a_request_of_its_own_thread(program, fa
     assert one.hear() == "handler 42"
 
 
+def test_many_watches_open_few_streams(program, false):
+    one = program("""
+        def follow():
+            for _ in tenure.watch():
+                pass
+
+        for _ in range(10):
+            threading.Thread(target=follow).start()
+    """)
+    eventually(lambda: false.open_streams() == 4)
+    assert one.is_silent(1) and false.open_streams() == 4
+
+
 @pytest.fixture
 def coroutine(program):
     """Runs the body of a coroutine, then prints how many other tasks and threads remain."""
@@ -113,8 +128,9 @@ def coroutine(program):
     return start
 
 
-def test_a_cancelled_wait_leaves_no_task_thread_or_watch(coroutine, false):
-    false.act = says.whole(says.standby())
+def test_a_cancelled_wait_leaves_no_task_thread_or_connection(coroutine, false):
+    closed = threading.Event()
+    false.act = lambda connection: (says.silent(connection), closed.set())
     one = coroutine("""
         asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, asyncio.current_task().cancel)
         try:
@@ -123,10 +139,10 @@ def test_a_cancelled_wait_leaves_no_task_thread_or_watch(coroutine, false):
         except asyncio.CancelledError:
             print("cancelled")
     """)
-    eventually(false.streams)
+    eventually(lambda: false.asked)
     one.signal(signal.SIGUSR1)
     assert [one.hear(), one.hear()] == ["cancelled", "left 0 0"]
-    eventually(lambda: not false.open_streams())
+    assert closed.wait(GENEROUS)
 
 
 def test_the_loss_of_the_lease_cancels_the_block_and_raises_not_held(coroutine, false):
@@ -140,7 +156,7 @@ def test_the_loss_of_the_lease_cancels_the_block_and_raises_not_held(coroutine, 
     """)
     assert one.hear() == "began"
     false.act = says.whole(says.standby())
-    assert [one.hear(), one.hear()] == ["standby 0", "left 0 0"]
+    assert [one.hear(), one.hear()] == ["the lease was lost 0", "left 0 0"]
 
 
 def test_cleanup_after_not_held_is_not_cancelled(coroutine, false):
@@ -158,7 +174,9 @@ def test_cleanup_after_not_held_is_not_cancelled(coroutine, false):
     """)
     assert one.hear() == "began"
     false.act = says.whole(says.standby())
-    assert [one.say("go"), one.hear(), one.hear()] == ["rolled back", "standby", "left 0 0"]
+    assert [one.say("go"), one.hear(), one.hear()] == [
+        "rolled back", "the lease was lost", "left 0 0",
+    ]  # fmt: skip
 
 
 def test_a_cancellation_that_coincides_with_the_loss_is_not_swallowed(coroutine, false):

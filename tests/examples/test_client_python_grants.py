@@ -6,7 +6,6 @@ import textwrap
 import false_sidecar as says
 import pytest
 from lease_pause import pause
-from tests.harness import http_socket
 from tests.harness.guarded_writers import PYTHON, Writer, call
 from tests.harness.waiting import eventually
 
@@ -212,13 +211,3 @@ def test_a_granted_term_survives_a_loop_that_is_blocked_for_longer_than_a_respon
         attempt(lambda: asyncio.run(main()))
     """)
     assert one.hear(60) == "True"
-
-
-@pytest.mark.thorough
-def test_a_term_beyond_the_limit_of_the_sidecar_still_begins(program, sockets):
-    def request_grant():
-        return http_socket.ask(sockets["TENURE_SOCKET"], "POST", "/v1/term?wait=5s").status
-
-    eventually(lambda: request_grant() == 503)
-    one = program("with tenure.held(timeout=5) as term: print(term.generation() > 0)")
-    assert one.hear() == "True"

@@ -49,7 +49,7 @@ def test_only_the_given_options_are_sent_and_a_stop_ends_the_wait(false, schedul
         },
     ]  # fmt: skip
     headers = [sorted(re.findall(rb"Tenure-\w+: \w+", each)) for each in false.requests]
-    assert headers == [[b"Tenure-Keep: yes", b"Tenure-Lapse: unconfirmed"], [b"Tenure-Lapse: yes"]]
+    assert headers == [[b"Tenure-Lapse: unconfirmed"], [b"Tenure-Lapse: yes"]]
     assert plain.log + full.log == ""
 
 

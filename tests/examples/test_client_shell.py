@@ -299,7 +299,7 @@ def test_a_run_by_key_stays_connected_until_its_work_has_stopped(script, member,
           until [ -e finish ]; do sleep 0.1; done
           tenure_complete
         }
-        tenure_once -k a -K id work
+        tenure_once -k a id work
     """, environment)  # fmt: skip
     assert one.hear() == "began"
     os.killpg(one.pid, signal.SIGTERM)

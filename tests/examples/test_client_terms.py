@@ -33,10 +33,8 @@ def loop(scenario, false):
 def test_the_loop_waits_again_after_the_term_ends(loop, false):
     loop.tell("wait")
     false.act = says.whole(says.standby())
-    asked = false.asked
-    eventually(lambda: false.feed() or false.asked > asked + 2, pause=0.05)
+    eventually(lambda: false.count("/v1/term") > 1)
     false.act = says.whole(says.held("43", lease="other"))
-    false.feed()
     assert loop.hear() == "began other 43"
 
 
@@ -47,11 +45,9 @@ def test_the_loop_goes_on_after_work_that_returns(loop):
 def test_the_loop_goes_on_after_a_query_without_an_answer(loop, false):
     assert loop.say("check") == "held"
     false.act = says.whole(b"")
-    asked = false.asked
     loop.tell("check")
-    eventually(lambda: false.feed() or false.asked > asked + 4, pause=0.05)
+    eventually(lambda: false.count("/v1/term") > 1)
     false.act = says.whole(says.held("43"))
-    false.feed()
     assert loop.hear_until("began") == "began job 43"
 
 
@@ -72,11 +68,11 @@ def test_the_loop_stops_during_a_term(loop):
 
 
 def test_the_loop_stops_while_it_waits(scenario, false):
-    false.act = says.whole(says.standby())
+    false.act = says.silent
     one = scenario(false.address, "loop")
-    eventually(false.streams)
+    eventually(lambda: false.count("/v1/term"))
     one.signal(signal.SIGTERM)
-    assert one.hear(10) == "stopped"  # a wait without a cue takes 20 s
+    assert one.hear(10) == "stopped"
 
 
 def test_the_loop_fails_for_an_unknown_lease(scenario, false):

@@ -212,7 +212,6 @@ def test_a_term_ends_with_the_first_clear_no_and_stays_ended(writer, store, fals
     one.hear_until("began")
     assert one.say("write good") == "wrote 42"
     assert store.holder == says.HOLDER
-    # No event tells of it: the term asks by itself.
     false.act = says.whole(says.answer(409, says.document("standby")))
     one.hear_until("ended")
     false.act = says.whole(says.held())
@@ -275,14 +274,15 @@ def test_the_lease_is_waited_for(writer, false):
     one = writer(false.address, "hold", NEVER)
     eventually(lambda: false.asked > 1)
     false.act = says.whole(says.held())
-    false.feed()
     assert one.hear() == "began"
 
 
-def test_the_lease_is_waited_for_no_longer_than_asked(writer, false):
-    false.act = says.whole(says.answer(409, says.document("standby")))
+@pytest.mark.parametrize("status,reason", [(409, "standby"), (503, "limit")])
+def test_the_lease_is_waited_for_no_longer_than_asked(writer, false, status, reason):
+    false.routes[b"/v1/term"] = says.whole(says.denied(status, reason))
     one = writer(false.address, "hold", "1")
-    assert re.match("not held: .*standby", one.hear())
+    assert re.match(f"not held: .*{reason}", one.hear())
+    assert false.count("/v1/term") > 1
 
 
 def test_a_lease_that_the_sidecar_does_not_have_is_not_waited_for(writer, false):

@@ -43,7 +43,9 @@ std::string Refusal(const tenure::HeldLock& lock) {
 }
 
 std::string One(const std::string& key, const tenure::LockOptions& options) {
-  tenure::HeldLock lock = tenure::Lock(key, options);
+  // A program may keep a lock long after it has unlocked it.
+  static std::vector<tenure::HeldLock> kept;
+  tenure::HeldLock& lock = kept.emplace_back(tenure::Lock(key, options));
   const auto first = lock.Generation();
   if (!first) return Refusal(lock);
   Say("locked " + lock.Key() + " " + std::to_string(*first) + " " +
