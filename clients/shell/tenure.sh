@@ -61,7 +61,6 @@ tenure_once() {
   while [ $# -ge 2 ]; do
     case $1 in
       -k) _tenure_run_key=$2 && _tenure_set_key "$2" || return $? ;;
-      -K) shift && continue ;;
       -l) _tenure_run_lease=$2 ;;
       -t) _tenure_limit=$2 ;;
       -s) _tenure_control=${2:-$_tenure_control} ;;
@@ -285,8 +284,7 @@ _tenure_request_key() {
   _tenure_result=0
   # The sidecar waits 5 s for the API server, however short the wait.
   _tenure_fetch_bound "$_tenure_control" $((_tenure_patience > 5 ? _tenure_patience + 2 : 7)) \
-    "$1&wait=${_tenure_patience}s&bind=true" -H "Tenure-Lapse: $2" -H 'Tenure-Keep: yes' \
-    >"$_tenure_file" &
+    "$1&wait=${_tenure_patience}s&bind=true" -H "Tenure-Lapse: $2" >"$_tenure_file" &
   _tenure_waiter=$!
   (_tenure_watch_waiter "$_tenure_process" </dev/null >/dev/null &)
   wait "$_tenure_waiter" || _tenure_result=$?
@@ -559,35 +557,13 @@ _tenure_wait() {
   until _tenure_acquire "$_tenure_sidecar" /v1/term "$tenure_lease" yes &&
     _tenure_accept "$_tenure_sidecar"; do
     _tenure_unbind
-    case $_tenure_status:$_tenure_reason in
-      400:* | 404:lease) _tenure_fail 64 "$tenure_why" || return $? ;;
-      :* | *:standby | *:uncertain | *:granted) ;;
-      *) # a sidecar at its limit
-        _tenure_poll_until_held
-        return $?
-        ;;
-    esac
+    case $_tenure_status in 400 | 404) _tenure_fail 64 "$tenure_why" || return $? ;; esac
     _tenure_has_time || {
       [ "$_tenure_reason" != standby ] ||
         tenure_why="$tenure_why; wait longer, or move the lease with \`tenure hand-over\`"
       return 1
     }
     _tenure_pause
-  done
-  return 0
-}
-
-_tenure_poll_until_held() {
-  until _tenure_ask_again; do
-    if [ "$_tenure_status" = 404 ] || [ "$_tenure_status" = 400 ]; then
-      printf 'tenure.sh: %s\n' "$tenure_why" >&2
-      return 64
-    fi
-    _tenure_has_time || return 1
-    ! _tenure_is_log_due || _tenure_log_wait "$tenure_why"
-    # An open watch declares demand. 28: it stayed open until curl's time limit.
-    _tenure_get 0.5 /v1/watch -o /dev/null || [ $? -ne 28 ] || continue
-    sleep 0.5
   done
   return 0
 }
@@ -649,7 +625,6 @@ _tenure_accept() {
   # A stall can leave too little time for the first poll.
   { _tenure_read_grant && [ "$_tenure_until" -ge $((_tenure_at + 100)) ]; } || _tenure_ask_grant || {
     _tenure_unlock 1
-    _tenure_reason=granted
     return 1
   }
   _tenure_term_binding=$_tenure_binding _tenure_binding=''
@@ -693,6 +668,7 @@ _tenure_follow_grant() {
   trap '_tenure_term=""; exec 9<&-' USR1 # by _tenure_tell_follower
   # Sent to the process group, so the owner has it too, and may need time to stop.
   trap '_tenure_term="" _tenure_signal=0; exec 9<&-' TERM HUP
+  # Only now: _tenure_begin waits for the end of the output, and so for the traps.
   _tenure_detach
   _tenure_good=$_tenure_until _tenure_signal=TERM
   while [ -n "$_tenure_term" ] && _tenure_is_alive "$_tenure_owner"; do
@@ -779,11 +755,7 @@ _tenure_begin() {
   # Not a child of the caller, whose `wait` would wait for it.
   _tenure_follower=$(
     exec 9</dev/null
-    if [ -n "$_tenure_grant" ]; then
-      _tenure_follow_grant &
-    else
-      _tenure_follow &
-    fi
+    _tenure_follow_grant &
     echo $!
   )
   _tenure_add_to "$_tenure_term_binding" "$_tenure_owner"
@@ -813,7 +785,7 @@ _tenure_tell_follower() {
 
 # _tenure_ask_for_term [SECONDS]: as tenure_generation, in a term that may still last.
 _tenure_ask_for_term() {
-  if [ -n "$_tenure_grant" ]; then _tenure_ask_grant "${1:-}"; else _tenure_ask_again; fi || {
+  _tenure_ask_grant "${1:-}" || {
     _tenure_refused && _tenure_term=''
     return 1
   }
@@ -826,8 +798,7 @@ _tenure_ask_for_term() {
 
 _tenure_stop_follower() {
   _tenure_is_followed || return 0
-  if [ -n "$_tenure_grant" ]; then set -- USR2; else set -- TERM; fi
-  kill "-$1" "$_tenure_follower" 2>/dev/null || :
+  kill -USR2 "$_tenure_follower" 2>/dev/null || :
 }
 
 # Leaves the lock or the term. After a term the pod keeps the lease for some seconds, so that a
@@ -952,37 +923,12 @@ tenure_watch() {
         $((_tenure_left % 100)))
     fi
     echo cue || return 1
-    _tenure_get "$_tenure_limit" /v1/watch | while read -r _tenure_line; do
+    _tenure_curl "${TENURE_SOCKET:-$(_tenure_usual_socket)}" "$_tenure_limit" \
+      "/v1/watch${tenure_lease:+?lease=$tenure_lease}" | while read -r _tenure_line; do
       case $_tenure_line in data:*) echo cue ;; esac
     done
     sleep 0.5
   done
-}
-
-# In the background: asks each second, which also tells the sidecar that the lease is
-# needed, and sends the SIGTERM. Without an answer, what was told last is good until
-# its time.
-_tenure_follow() {
-  trap 'kill "$_tenure_sleep"; exit 0' TERM # by tenure_leave
-  trap '_tenure_term=""; exec 9<&-' USR1    # by _tenure_tell_follower
-  # Only now: _tenure_begin waits for the end of the output, and so for the traps.
-  _tenure_detach
-  _tenure_good=$_tenure_until
-  while [ -n "$_tenure_term" ]; do
-    sleep 1 9<&- &
-    _tenure_sleep=$!
-    wait "$_tenure_sleep"
-    _tenure_sleep=''
-    _tenure_is_alive "$_tenure_owner" || return 1
-    [ -z "$_tenure_loop" ] || _tenure_is_alive "$_tenure_loop" || break
-    if _tenure_ask_for_term; then
-      _tenure_good=$_tenure_until
-    elif [ "$(_tenure_now)" -ge "$_tenure_good" ]; then
-      break
-    fi
-  done
-  exec 9<&-
-  _tenure_is_alive "$_tenure_owner" && kill -TERM "${_tenure_owner% *}" && _tenure_log_loss
 }
 
 # The process in the background has its descriptor 9 open while the term lasts: no
@@ -1047,14 +993,6 @@ _tenure_usual_control_socket() {
   _tenure_folder=${_tenure_folder:+$_tenure_folder/tenure}
   printf '%s/control%s.sock\n' "${_tenure_folder:-/run/tenure-control}" \
     "${TENURE_INSTANCE:+-$TENURE_INSTANCE}"
-}
-
-# _tenure_get SECONDS PATH [CURL OPTION...]
-_tenure_get() {
-  _tenure_seconds=$1 _tenure_path=$2${tenure_lease:+?lease=$tenure_lease}
-  shift 2
-  _tenure_curl "${TENURE_SOCKET:-$(_tenure_usual_socket)}" "$_tenure_seconds" \
-    "$_tenure_path" "$@"
 }
 
 # _tenure_curl ADDRESS SECONDS TARGET [CURL OPTION...]. -q: whatever ~/.curlrc says.

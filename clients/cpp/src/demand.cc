@@ -34,9 +34,8 @@ std::string Demand::Target() const {
 // By default a run lapses only until its first query, so that a process which
 // froze while it waited stalls nobody.
 std::string Demand::Headers() const {
-  if (run.empty() || lapse) return "Tenure-Lapse: yes\r\n";
-  return std::string("Tenure-Lapse: unconfirmed\r\n") +
-         (kind == GrantKind::kLock ? "Tenure-Keep: yes\r\n" : "");
+  return run.empty() || lapse ? "Tenure-Lapse: yes\r\n"
+                              : "Tenure-Lapse: unconfirmed\r\n";
 }
 
 std::string Demand::Subject() const {

@@ -26,9 +26,10 @@ namespace {
 
 using Kind = GrantKind;
 
-// Waiting or open on one socket; the sidecar refuses more.
-constexpr int kMostGrants = 64;
-constexpr int kMostLocks = 1024;
+// Waiting or open on one socket, of locks and of the other kinds.
+constexpr int kMostGrants = 1024;
+// With more terms than this, they are followed as locks are.
+constexpr int kMostWaitingPolls = 64;
 // A list of 1,024 shards fits.
 constexpr std::size_t kLargestResponse = std::size_t{1024} * 1024;
 constexpr std::size_t kLongestError = 1000;
@@ -189,7 +190,7 @@ std::string Grant::Inspect(const std::string& address,
   };
   const BootTime limit = SinceBoot() + kInspectWithin;
   return DocumentIn(SharedQuery::For(path + "\n" + address)
-                        ->Ask(request, limit, nullptr)
+                        ->Ask(request, limit)
                         .value_or(Claim()));
 }
 
@@ -200,10 +201,9 @@ Grant::Result Grant::Attempt(Waiter& waiter, BootTime wait) {
   const bool lock = kind == Kind::kLock;
   const bool run = !demand.run.empty();
   auto permit = SharedQuery::For((lock ? "locks\n" : "grants\n") + address);
-  const int most = lock ? kMostLocks : kMostGrants;
-  if (!permit->TakePermit(most)) {
+  if (!permit->TakePermit(kMostGrants)) {
     const std::string why =
-        "limit: this process has " + std::to_string(most) + " grants";
+        "limit: this process has " + std::to_string(kMostGrants) + " grants";
     return {nullptr, Refused(503, why, "limit"), {}};
   }
   auto grant = std::make_shared<Grant>(address, kind, std::move(permit));
@@ -249,7 +249,7 @@ Claim Grant::Query() {
   const auto request = [this] {
     return Patiently([this] { return Send(Question(), kAnswerWithin).claim; });
   };
-  return queries_.Ask(request, BootTime::max(), nullptr).value_or(Claim());
+  return queries_.Ask(request, BootTime::max()).value_or(Claim());
 }
 
 void Grant::Follow(const std::function<void(const Claim&)>& hear,
@@ -267,7 +267,7 @@ void Grant::Follow(const std::function<void(const Claim&)>& hear,
   while (!wake.IsSet()) {
     const BootTime asked = SinceBoot();
     const BootTime left = valid();
-    grace.Expect(SinceBoot() + PollLimit(kind_, left));
+    grace.Expect(SinceBoot() + PollLimit(Pace(), left));
     const Claim claim = Poll(left, wake, unheard_stop());
     if (wake.IsSet()) return;
     if (valid() > none || claim.reason_ == "draining") needed = SinceBoot();
@@ -280,14 +280,23 @@ void Grant::Follow(const std::function<void(const Claim&)>& hear,
   }
 }
 
+int Grant::Siblings() {
+  const std::lock_guard lock(mutex_);
+  return permit_ ? permit_->PermitsTaken() : 0;
+}
+
+Kind Grant::Pace() {
+  const bool crowded = kind_ == Kind::kTerm && Siblings() > kMostWaitingPolls;
+  return crowded ? Kind::kLock : kind_;
+}
+
 BootTime Grant::Gap(BootTime valid) {
   if (valid <= BootTime{0})
     return std::max<BootTime>(kRetryAfter, slowest_gap_);
   BootTime gap = kBetweenPolls;
-  if (kind_ == Kind::kLock) {
-    const std::lock_guard lock(mutex_);
-    const int locks = permit_ ? permit_->PermitsTaken() : 0;
-    const BootTime longest = std::max<BootTime>(kPoll, locks * kPollPerLock);
+  if (Pace() == Kind::kLock) {
+    const BootTime longest =
+        std::max<BootTime>(kPoll, Siblings() * kPollPerLock);
     gap = std::max(gap, std::min(valid / 3, longest));
     slowest_gap_ = std::max(slowest_gap_, gap);
   }
@@ -296,8 +305,9 @@ BootTime Grant::Gap(BootTime valid) {
 
 Claim Grant::Poll(BootTime valid, const Wake& wake,
                   const std::atomic<bool>* stop) {
-  const BootTime wait = PollWait(kind_, valid);
-  const BootTime within = PollLimit(kind_, valid);
+  const Kind pace = Pace();
+  const BootTime wait = PollWait(pace, valid);
+  const BootTime within = PollLimit(pace, valid);
   Claim claim =
       Send(Question() + "&wait=" + WaitText(wait), within, &wake, stop).claim;
   if (claim.generation_ != 0 || claim.status_ != 0) return claim;

@@ -33,7 +33,7 @@ inline constexpr const char* kOfParent = "it belongs to the parent process";
 enum class Keeping : std::uint8_t {
   kUntilAbandoned,  // the term, or Follow if the program forgets to leave it
   kUntilLeft,       // only the term: the client called the work
-  kUntilUnlocked,   // the caller, after it has destroyed the term
+  kUntilUnlocked,   // the caller, after it has left or destroyed it
 };
 
 // Why a request for a grant failed.
@@ -125,6 +125,10 @@ class Grant {
   static Claim Refused(int status, std::string why, std::string reason);
   Claim Read(const HttpAnswer& answer, BootTime asked) const;
   std::string Question() const;
+  // The grants that share its limit, itself included.
+  int Siblings();
+  // The kind as which it is polled now.
+  GrantKind Pace();
   // From the start of one poll to the next.
   BootTime Gap(BootTime valid);
   // `waiter` is given for the request that asks for the grant.

@@ -11,7 +11,8 @@
 namespace tenure {
 namespace {
 
-constexpr std::chrono::milliseconds kCheckWakeEvery(100);
+// The wait's own clock stops during a suspension.
+constexpr std::chrono::milliseconds kCheckLimitEvery(100);
 
 struct Registry {
   std::mutex mutex;
@@ -44,16 +45,13 @@ std::shared_ptr<SharedQuery> SharedQuery::For(const std::string& key) {
 }
 
 std::optional<Claim> SharedQuery::Ask(const std::function<Claim()>& request,
-                                      BootTime limit, const Wake* wake) {
-  const auto gave_up = [limit, wake] {
-    return SinceBoot() >= limit || (wake != nullptr && wake->IsSet());
-  };
+                                      BootTime limit) {
   std::unique_lock lock(mutex_);
   const std::uint64_t needed = started_ + 1;
   while (answered_ < needed && open_) {
-    if (gave_up()) return std::nullopt;
-    changed_.wait_for(lock,
-                      std::min<BootTime>(limit - SinceBoot(), kCheckWakeEvery));
+    if (SinceBoot() >= limit) return std::nullopt;
+    changed_.wait_for(
+        lock, std::min<BootTime>(limit - SinceBoot(), kCheckLimitEvery));
   }
   if (answered_ >= needed) return claim_;
 
@@ -69,7 +67,7 @@ std::optional<Claim> SharedQuery::Ask(const std::function<Claim()>& request,
   const std::unique_ptr<SharedQuery, decltype(close)> closer(this, close);
   Claim claim = request();
   // The request was cut short, so another caller sends a new one.
-  if (gave_up()) return std::nullopt;
+  if (SinceBoot() >= limit) return std::nullopt;
   lock.lock();
   answered_ = started_;
   claim_ = std::move(claim);

@@ -28,9 +28,9 @@ class SharedQuery {
   static std::shared_ptr<SharedQuery> For(const std::string& key);
 
   // Calls `request`, or shares the result with a thread that does. nullopt once
-  // `limit` has passed or `wake` is set; `wake` may be null.
+  // `limit` has passed.
   std::optional<Claim> Ask(const std::function<Claim()>& request,
-                           BootTime limit, const Wake* wake);
+                           BootTime limit);
 
   // Whether the caller may open one of `most` lasting connections. If so, it
   // must return the permit.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
+#include <thread>
 #include <utility>
 
 namespace tenure {
@@ -113,25 +114,21 @@ Claim Patiently(const std::function<Claim()>& request) {
   return SinceBoot() - began > kAnswerWithin + kStalled ? request() : claim;
 }
 
-Claim Sidecar::Ask(BootTime limit, const Wake* wake,
-                   const std::string& headers) const {
+Claim Sidecar::Ask(const std::string& headers) const {
   const auto request = [&] {
-    return Patiently([&] { return Exchange(limit, wake, headers); });
+    return Patiently([&] { return Exchange(headers); });
   };
-  Claim none;
-  none.why_ = kNoAnswer;
   return SharedQuery::For(address_ + query_ + "\n" + headers)
-      ->Ask(request, limit, wake)
-      .value_or(none);
+      ->Ask(request, BootTime::max())
+      .value_or(Claim());
 }
 
-Claim Sidecar::Exchange(BootTime limit, const Wake* wake,
-                        const std::string& headers) const {
+Claim Sidecar::Exchange(const std::string& headers) const {
   const BootTime asked = SinceBoot();  // before asking: answers are slow (S1)
   // One deadline for all of it: what comes byte by byte is no answer.
-  const BootTime deadline = std::min<BootTime>(asked + kAnswerWithin, limit);
+  const BootTime deadline = asked + kAnswerWithin;
   const std::optional<HttpAnswer> answer = HttpExchange(
-      address_, Request("/v1/generation", headers), deadline, wake);
+      address_, Request("/v1/generation", headers), deadline, nullptr);
   if (answer) return Read(*answer, asked, "identity");
   Claim none;
   none.why_ =
@@ -174,18 +171,10 @@ Claim Sidecar::Read(const HttpAnswer& answer, BootTime asked,
   return claim;
 }
 
-void Sidecar::Follow(BootTime deadline,
-                     const std::function<bool(const Claim&)>& give,
-                     const std::atomic<bool>* stop) const {
-  const Wake never;
-  Cues cues(this, &never, stop);
-  while (true) {
-    const Claim claim = Ask();
-    if (!give(claim)) return;
-    const BootTime left = deadline - SinceBoot();
-    if (left <= BootTime{0}) return;
-    cues.Wait(std::min<BootTime>(
-        left, claim.generation_ == 0 ? BootTime(kUnheard) : claim.Left()));
+void Sidecar::Follow(const std::function<bool(const Claim&)>& give) const {
+  Cues cues(this);
+  for (Claim claim = Ask(); give(claim); claim = Ask()) {
+    cues.Wait(claim.generation_ == 0 ? BootTime(kUnheard) : claim.Left());
   }
 }
 
@@ -193,7 +182,7 @@ void Cues::Wait(BootTime at_most) {
   const BootTime deadline = SinceBoot() + at_most;
   if (!stream_) {
     if (lost_) {
-      wake_->Wait(SinceBoot() + std::min<BootTime>(kReopenAfter, at_most));
+      std::this_thread::sleep_for(std::min<BootTime>(kReopenAfter, at_most));
     }
     auto shared = SharedQuery::For(sidecar_->address_ + sidecar_->query_);
     if (!shared->TakePermit(kMostWatches)) {
@@ -203,16 +192,10 @@ void Cues::Wait(BootTime at_most) {
     permit_ = std::move(shared);
     stream_.emplace(sidecar_->address_, sidecar_->Request("/v1/watch"),
                     SinceBoot() + std::min<BootTime>(kAnswerWithin, at_most),
-                    wake_, /*lasting=*/true);
+                    /*wake=*/nullptr, /*lasting=*/true);
   }
   std::string cue;
-  Connection::Heard heard = Connection::Heard::kNothing;
-  do {
-    const BootTime step = stop_ ? SinceBoot() + kCheckStopEvery : deadline;
-    heard = stream_->Read(std::min(step, deadline), &cue);
-  } while (heard == Connection::Heard::kNothing && stop_ && !*stop_ &&
-           !wake_->IsSet() && SinceBoot() < deadline);
-  if (heard != Connection::Heard::kEnd) return;
+  if (stream_->Read(deadline, &cue) != Connection::Heard::kEnd) return;
   Close();
   lost_ = true;
 }

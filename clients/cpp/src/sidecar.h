@@ -5,7 +5,6 @@
 #ifndef TENURE_SIDECAR_H_
 #define TENURE_SIDECAR_H_
 
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -49,17 +48,14 @@ class Sidecar {
   // As Reader's, "" for what is not given.
   Sidecar(const std::string& lease, std::string address);
 
-  // The answer to a request that starts after this call; none after `limit`, a
-  // time since boot. `wake` may be null.
+  // The answer to a request that starts after this call.
   // A hand-over waits for the validity of the last response, so a caller that
   // asks again anyway requests a short one.
-  Claim Ask(BootTime limit = BootTime::max(), const Wake* wake = nullptr,
-            const std::string& headers = "Tenure-Validity-Ms: 10000\r\n") const;
+  Claim Ask(const std::string& headers = "Tenure-Validity-Ms: 10000\r\n") const;
 
   // Gives a claim at once, then whenever something may have changed, until
-  // `give` is false or `deadline` has passed. `stop`, if given, is a cue.
-  void Follow(BootTime deadline, const std::function<bool(const Claim&)>& give,
-              const std::atomic<bool>* stop = nullptr) const;
+  // `give` is false.
+  void Follow(const std::function<bool(const Claim&)>& give) const;
 
   // An answer that is not understood is no authority.
   static Claim Read(const HttpAnswer& answer, BootTime asked,
@@ -71,8 +67,7 @@ class Sidecar {
  private:
   friend class Cues;
 
-  Claim Exchange(BootTime limit, const Wake* wake,
-                 const std::string& headers) const;
+  Claim Exchange(const std::string& headers) const;
   std::string Request(const std::string& path, std::string headers = "") const;
 
   std::string address_;
@@ -84,10 +79,8 @@ class Sidecar {
 // of the stream, which is opened again.
 class Cues {
  public:
-  // `wake` and `stop` end every wait; `stop` may be null. All three outlive
-  // this object.
-  Cues(const Sidecar* sidecar, const Wake* wake, const std::atomic<bool>* stop)
-      : sidecar_(sidecar), wake_(wake), stop_(stop) {}
+  // `sidecar` outlives this object.
+  explicit Cues(const Sidecar* sidecar) : sidecar_(sidecar) {}
   ~Cues() { Close(); }
 
   // Until a cue comes, and not for longer.
@@ -97,8 +90,6 @@ class Cues {
   void Close();
 
   const Sidecar* const sidecar_;
-  const Wake* const wake_;
-  const std::atomic<bool>* const stop_;
   std::optional<Connection> stream_;
   std::shared_ptr<SharedQuery> permit_;  // of stream_
   bool lost_ = false;

@@ -16,7 +16,6 @@
 namespace tenure {
 namespace {
 
-constexpr std::chrono::seconds kAskEvery(1);  // during a term
 // The least time between the starts of two terms, so that work which returns at
 // once does not spin.
 constexpr std::chrono::seconds kBetweenTerms(1);
@@ -35,9 +34,7 @@ void Run(const std::function<void(Term&)>& work, Term term) {
 }
 
 bool MayBeGranted(const Refusal& refusal) {
-  return refusal.status == 0 ||
-         (refusal.Temporary() && !refusal.reason.empty() &&
-          refusal.reason != "limit");
+  return refusal.status != 400 && refusal.status != 404;
 }
 
 }  // namespace
@@ -59,19 +56,8 @@ std::chrono::nanoseconds Claim::Left() const {
 // What a Term is made of: it stays where it is while its thread looks at it.
 class Term::Course {
  public:
-  // Follows the status of a sidecar that gave no grant.
-  Course(std::shared_ptr<const Sidecar> sidecar, std::string subject,
-         Claim claim, const std::atomic<bool>* stop = nullptr)
-      : sidecar_(std::move(sidecar)),
-        subject_(std::move(subject)),
-        holder_(claim.holder_),
-        lease_(claim.lease_),
-        stop_(stop),
-        claim_(std::move(claim)) {
-    logs_loss_ = claim_.Generation().has_value();
-    Hear(claim_);
-    if (!Ended()) follower_ = std::thread([this] { Follow(); });
-  }
+  // The result of a wait that got no grant. It has ended already.
+  explicit Course(std::string why) : why_(std::move(why)), ended_(true) {}
 
   // Follows a grant.
   Course(std::shared_ptr<Grant> grant, Keeping keeping, Claim claim,
@@ -84,7 +70,7 @@ class Term::Course {
         lease_(claim.lease_),
         stop_(stop),
         claim_(std::move(claim)) {
-    follower_ = std::thread([this] { FollowGrant(); });
+    follower_ = std::thread([this] { Follow(); });
   }
 
   ~Course() {
@@ -103,16 +89,16 @@ class Term::Course {
       logs_loss_ = false;
       End("this term was left");
     }
-    if (keeping_ == Keeping::kUntilUnlocked) return;
+    if (of_run_) return;  // it stays taken until its work returns
     wake_.Set();
-    if (!grant_) return;
+    if (!grant_ || keeping_ == Keeping::kUntilUnlocked) return;
     if (release || (stop_ && *stop_)) return grant_->Close();
     grant_->Leave();
   }
 
   std::optional<std::int64_t> Generation() {
     if (Ended()) return std::nullopt;
-    const Claim claim = grant_ ? grant_->Query() : sidecar_->Ask();
+    const Claim claim = grant_->Query();
     Hear(claim);
     if (Ended()) return std::nullopt;
     const std::lock_guard lock(mutex_);
@@ -205,16 +191,6 @@ class Term::Course {
   }
 
   void Follow() {
-    Cues cues(sidecar_.get(), &wake_, stop_);
-    while (!Ended()) {
-      cues.Wait(std::min<BootTime>(kAskEvery, Left()));
-      if (wake_.IsSet()) return;
-      // A frozen sidecar must not delay the end.
-      Hear(sidecar_->Ask(SinceBoot() + Left(), &wake_));
-    }
-  }
-
-  void FollowGrant() {
     Grace grace;
     const auto valid = [&] {
       return Ended() ? BootTime{0} : std::max(Left(&grace), BootTime{1});
@@ -223,16 +199,14 @@ class Term::Course {
                    keeping_, wake_, stop_, grace);
   }
 
-  // One of these two is null.
-  const std::shared_ptr<const Sidecar> sidecar_;
-  const std::shared_ptr<Grant> grant_;
+  const std::shared_ptr<Grant> grant_;  // null if the wait got none
   const Keeping keeping_ = Keeping::kUntilLeft;
   const bool of_run_ = false;
   const Owner owner_;
   const std::string subject_;  // for the log
   const std::string holder_;
   const std::string lease_;
-  const std::atomic<bool>* const stop_;  // may be null
+  const std::atomic<bool>* const stop_ = nullptr;  // may be null
   const Wake wake_;
   mutable std::mutex mutex_;
   mutable std::condition_variable end_;
@@ -281,8 +255,6 @@ Reader::Reader(const std::string& lease, std::string address)
 
 Term Reader::Begin(std::chrono::milliseconds timeout,
                    const std::atomic<bool>* stop, bool* unknown) const {
-  const BootTime deadline =
-      SinceBoot() + std::min<std::chrono::milliseconds>(timeout, kYears);
   Demand demand;
   demand.lease = sidecar_->lease();
   Waiter waiter(sidecar_->address(), demand, stop);
@@ -294,20 +266,10 @@ Term Reader::Begin(std::chrono::milliseconds timeout,
     return Term(std::make_unique<Term::Course>(std::move(result.grant), keeping,
                                                result.claim, stop));
   }
-  Claim last = result.claim;
-  if (last.reason_ == "standby") last.why_ += "; " + demand.Remedy();
-  const auto waiting = [&](const Claim& claim) {
-    last = claim;
-    *unknown = claim.status_ == 400 || claim.status_ == 404;
-    if ((stop && *stop) || *unknown || claim.Generation()) return false;
-    waiter.Refused(claim.why_);
-    waiter.Remind();
-    return true;
-  };
-  // A sidecar at its limit still reports its status.
-  if (!MayBeGranted(result.refusal)) sidecar_->Follow(deadline, waiting, stop);
-  return Term(
-      std::make_unique<Term::Course>(sidecar_, demand.Subject(), last, stop));
+  *unknown = !MayBeGranted(result.refusal);
+  std::string why = result.refusal.why;
+  if (result.refusal.reason == "standby") why += "; " + demand.Remedy();
+  return Term(std::make_unique<Term::Course>(std::move(why)));
 }
 
 Term Reader::Held(std::chrono::milliseconds timeout) const {
@@ -333,12 +295,10 @@ std::optional<std::string> Reader::EachTerm(
   return std::nullopt;
 }
 
-Claim Reader::Ask() const {
-  return sidecar_->Ask(BootTime::max(), nullptr, "");
-}
+Claim Reader::Ask() const { return sidecar_->Ask(""); }
 
 void Reader::Watch(const std::function<bool(const Claim&)>& give) const {
-  sidecar_->Follow(SinceBoot() + kYears, give);
+  sidecar_->Follow(give);
 }
 
 Term Held(const std::string& lease, std::chrono::milliseconds timeout) {

@@ -22,7 +22,8 @@ std::string Field(const std::string& document, const std::string& name) {
 
 std::string LeaseCause(const std::string& status, bool of_run) {
   std::string cause = Field(status, "certainty");
-  if (cause == "held" && of_run) {
+  if (cause == "held") {
+    if (!of_run) return "";  // the refusal tells more, such as the limit
     return "this pod holds the lease, but another caller has the run, or the "
            "lease is moving or not renewed";
   }

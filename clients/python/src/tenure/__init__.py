@@ -25,7 +25,7 @@ import time
 import traceback
 import urllib.parse
 import weakref
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Generic, ParamSpec, TypeVar
 
 __version__ = "0.7.0"
@@ -37,7 +37,7 @@ __all__ = [
 ]  # fmt: skip
 
 ANSWER_WITHIN = 1.0  # seconds: a sidecar that says nothing for so long is lost
-ASK_EVERY = 1.0  # seconds, during a term
+ASK_EVERY = 1.0  # seconds, in a forked child that outlives the creator of its term
 LARGEST_ANSWER = 64 * 1024
 LARGEST_REASON = 300  # characters
 LONGEST_CLAIM = 1_000_000_000  # milliseconds: more is a mistake
@@ -237,13 +237,8 @@ class Term:
             self._end(_LEFT)
 
     def _follow(self) -> None:
-        cues = _Cues(self._reader, self._stop)
-        while not self.ended.is_set():
-            cues.wait(min(ASK_EVERY, self._claim.seconds_left()))
-            if not self.ended.is_set():
-                # A frozen sidecar must not delay the end.
-                self._hear(self._reader._ask(limit=self._claim._until))
-        cues.close()
+        """Queries the term's grant until it is left."""
+        raise NotImplementedError
 
     def _follow_creator(self, is_parent: bool) -> None:
         """In a forked child. It sends no query, which would keep the creator's term alive."""
@@ -402,9 +397,7 @@ class Reader(_Source):
 
     @contextlib.contextmanager
     def _held(self, limit: float, stop: threading.Event | None, release: bool) -> Iterator[Term]:
-        began = _now()
-        granted = _granted_term.begin(self, limit, stop)
-        term = granted or Term(self, self._wait(limit, began, stop), stop)
+        term = _granted_term.begin(self, limit, stop)
         code = None
         try:
             yield term
@@ -412,8 +405,8 @@ class Reader(_Source):
             code = 1 if _is_failure(error) else None
             raise
         finally:
-            if granted and not release and not (stop and stop.is_set()):
-                granted._unlock(code)
+            if not release and not (stop and stop.is_set()):
+                term._unlock(code)
             term._leave()
 
     def each_term(
@@ -443,33 +436,12 @@ class Reader(_Source):
 
     def watch(self) -> Iterator[Claim]:
         """A Claim at once, then whenever something may have changed, without end."""
-        return self._claims(math.inf)
-
-    def _wait(self, timeout: float, began: float, stop: threading.Event | None) -> Claim:
-        reminder = _Reminder()
-        with contextlib.closing(self._claims(began + timeout, stop)) as claims:
-            for claim in claims:
-                if stop and stop.is_set():
-                    raise NotHeld("the wait was stopped")
-                if claim.seconds_left() > 0:
-                    return claim
-                if claim._status in (400, 404):
-                    raise SetupError(claim._why)
-                reminder.log_wait("the lease", claim._why)
-        raise NotHeld(f"not held within {timeout:g} s: {claim._why}")
-
-    def _claims(
-        self, deadline: float, stop: threading.Event | None = None
-    ) -> Generator[Claim, None, None]:
-        cues = _Cues(self, stop)
+        cues = _Cues(self)
         try:
             while True:
                 claim = self._ask()
                 yield claim
-                if _now() >= deadline:
-                    return
-                pause = claim.seconds_left() if claim._generation else UNHEARD
-                cues.wait(min(pause, deadline - _now()))
+                cues.wait(claim.seconds_left() if claim._generation else UNHEARD)
         finally:
             cues.close()
 
@@ -487,10 +459,6 @@ class _Reminder:
             return False
         self.due = _now() + NEXT_LOG
         return True
-
-    def log_wait(self, subject: str, why: str) -> None:
-        if self.take():
-            _log_wait(subject, self.began, why)
 
 
 def _log_wait(subject: str, began: float, why: str) -> None:
@@ -549,9 +517,8 @@ class _Cues:
     """When to ask again. An event of /v1/watch is only a cue, as it may be old; so is
     the end of the stream."""
 
-    def __init__(self, reader: _Source, stop: threading.Event | None) -> None:
+    def __init__(self, reader: _Source) -> None:
         self._reader = reader
-        self._stop = stop
         self._stream: socket.socket | None = None
         self._lost = False
         self._permits = _watch_permits(reader)
@@ -591,14 +558,9 @@ class _Cues:
         self._permits = _watch_permits(self._reader)
 
     def _read(self, stream: socket.socket, deadline: float) -> bool:
-        """Waits for an event, the deadline or `stop`. False at the end of the stream."""
-        step = CHECK_STOP_EVERY if self._stop else math.inf
-        while True:
-            stream.settimeout(max(0.001, min(step, deadline - _now())))
-            with contextlib.suppress(TimeoutError):
-                return bool(stream.recv(LARGEST_ANSWER))
-            if _now() >= deadline or (self._stop and self._stop.is_set()):
-                return True
+        """Waits for an event or the deadline. False at the end of the stream."""
+        stream.settimeout(max(0.001, deadline - _now()))
+        return bool(stream.recv(LARGEST_ANSWER))
 
     def close(self) -> None:
         if self._stream:

@@ -23,7 +23,7 @@ from tenure import (
 )
 from tenure._aio_executor import ExecutorCalls, log_running
 from tenure._aio_sidecar import TICKS, finish, query
-from tenure._grant import AT_LIMIT, FAILED, MOST_QUERIES, Grant, Request, Response, is_complete
+from tenure._grant import FAILED, MOST_QUERIES, Grant, Request, Response, is_complete
 
 READ_FAKE_EVERY = 0.01  # seconds
 
@@ -144,9 +144,8 @@ async def acquire(request: Request) -> Grant | None:
         async with contextlib.AsyncExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))
             cleanup.push_async_callback(_abandon if request.has_hold else _withdraw, grant)
-            asked, response = _now(), AT_LIMIT
-            if len(grant.siblings) <= request.most_grants:
-                response = await _attempt(request, grant)
+            asked = _now()
+            response = await _attempt(request, grant)
             if grant.accept(response, asked):
                 if request.needs_query or grant.expires_soon():
                     grant.claim = await query(grant)

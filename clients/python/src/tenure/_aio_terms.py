@@ -9,7 +9,7 @@ import tenure
 from tenure import Claim, NotHeld, _aio_grant, _now
 from tenure._aio_executor import ExecutorCalls
 from tenure._aio_fenced import fenced
-from tenure._aio_sidecar import TICKS, Cues, query
+from tenure._aio_sidecar import TICKS, query
 from tenure._grant import MIN_POLL_INTERVAL, Grant, Request
 
 _Value = TypeVar("_Value")
@@ -52,18 +52,18 @@ class _Interruption:
 
 class Term:
     """From when this pod was found to hold the lease until it may hold it no more.
-    A term that ended stays ended."""
+    A term that ended stays ended. The sidecar counts it as work until its grant is closed."""
 
-    def __init__(
-        self, sidecar: tenure._Source, claim: Claim, interruption: _Interruption | None
-    ) -> None:
+    def __init__(self, grant: Grant, interruption: _Interruption | None) -> None:
+        claim = grant.claim
         self.ended = asyncio.Event()  # set when the term ends, also by leaving
         self.holder = claim.holder  # a fence compares it when generations are equal
         self.lease = claim.lease  # the Lease's name; with slots, that of the slot
-        self._fence_name = sidecar._fence_name or (claim.lease,)
+        self._fence_name = grant._fence_name or (claim.lease,)
         self._has_begun = False  # in the database of fenced()
-        self._is_fake = isinstance(sidecar._address, tenure._FakeAddress)
-        self._sidecar = sidecar
+        self._is_fake = isinstance(grant._address, tenure._FakeAddress)
+        self._grant = grant
+        self._refusals: set[int] = set()  # the statuses of its queries since its end
         self._claim = claim
         self._interruption = interruption
         self._calls = ExecutorCalls()
@@ -75,7 +75,7 @@ class Term:
         """The fencing token for a write that begins now. Queries the sidecar each time.
         Raises NotHeld."""
         if not self.ended.is_set():
-            claim = await query(self._sidecar)
+            claim = await query(self._grant)
             self._hear(claim)
             if not self.ended.is_set():
                 return claim.generation()
@@ -98,16 +98,12 @@ class Term:
             self._why = why
             self.ended.set()
             self._expiry.cancel()
-            self._stop_following()
             if self._interruption:
                 self._interruption.schedule()
             tenure._log_loss(self._subject(), why)
 
     def _subject(self) -> str:
         return f"the lease {self.lease}"
-
-    def _stop_following(self) -> None:
-        self._follower.cancel()
 
     def _expire_in(self, seconds: float, grace: bool = True) -> asyncio.TimerHandle:
         return asyncio.get_running_loop().call_later(seconds, self._check_expiry, grace)
@@ -122,30 +118,12 @@ class Term:
         else:
             self._end(tenure._TOO_LATE)
 
-    async def _follow(self) -> None:
-        async with contextlib.aclosing(Cues(self._sidecar)) as cues:
-            while not self.ended.is_set():
-                await cues.wait(min(tenure.ASK_EVERY, self._claim.seconds_left() / 2))
-                self._hear(await query(self._sidecar))
-
     async def _leave(self) -> None:
         self._interruption = None
         self._end(tenure._LEFT)
         self._calls.close()
         self._follower.cancel()
         await asyncio.wait([self._follower])
-
-
-class _GrantedTerm(Term):
-    """A term that the sidecar counts as work until its grant is closed."""
-
-    def __init__(self, grant: Grant, interruption: _Interruption | None) -> None:
-        self._grant = grant
-        self._refusals: set[int] = set()  # the statuses of its queries since its end
-        super().__init__(grant, grant.claim, interruption)
-
-    def _stop_following(self) -> None:
-        """A grant must not lapse while the block still runs."""
 
     async def _poll(self) -> Claim:
         if not (pause := self._grant.pause(self._claim.seconds_left())):
@@ -174,7 +152,7 @@ class _GrantedTerm(Term):
             await asyncio.sleep(self._grant.pause_after_end)
 
 
-class _PatientTerm(_GrantedTerm):
+class _PatientTerm(Term):
     """The term of a run or a lock. It outlasts a blocked loop, as its grant does."""
 
     def _hear_poll(self, claim: Claim) -> None:

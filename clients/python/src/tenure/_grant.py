@@ -25,6 +25,7 @@ from . import (
     Claim,
     NotHeld,
     SetupError,
+    _FakeAddress,
     _log_wait,
     _message,
     _now,
@@ -36,8 +37,6 @@ from . import (
     _Source,
 )
 
-# The sidecar's own limit. Keeping to it here saves connections, of which it allows 256.
-MOST_GRANTS = 64
 # Requests at once for a process's locks, or for its shards. So 1,000 locks fit into 1,024 file
 # descriptors, and 1,000 shards that stop together do not make each other's queries time out.
 MOST_QUERIES = 8
@@ -107,6 +106,7 @@ class Grant(_Source):
     subject = "lease"  # in messages
     poll_path = _path
     longest_poll = LONGEST_POLL
+    most_polls = 64  # with more grants of its kind, none keeps a second connection open
     largest_response = LARGEST_ANSWER
     _broken_reports = 0
     ends_on_drain = True
@@ -173,7 +173,11 @@ class Grant(_Source):
 
     def pause(self, seconds_left: float) -> float:
         """Seconds until its next query. 0 keeps a query open, which reports a loss at once."""
-        return 0.0
+        pause = seconds_left / 3 if len(self.siblings) > self.most_polls else 0.0
+        if isinstance(self._address, _FakeAddress):  # its responses last an hour
+            pause = min(pause, self.longest_poll)
+        self.pause_after_end = max(self.pause_after_end, pause)  # an ended grant must not add load
+        return pause
 
     def poll_wait(self, known: Claim) -> float:
         return min(self.longest_poll, known.seconds_left() / 2)
@@ -228,7 +232,6 @@ class Request:
     """One caller's attempts to get a grant from `target` at the socket `address`."""
 
     grant_type = Grant
-    most_grants: float = MOST_GRANTS
     verdict_within = 0.0  # seconds that the sidecar may take, however short the wait
     has_hold = False  # the key stays busy after the connection is closed
     needs_query = False  # before the work begins
@@ -244,7 +247,7 @@ class Request:
         self.address = address
         self._target = target + ("&" if "?" in target else "?")
         self._timeout = timeout
-        self._began = _now()
+        self._began = self._attempted = _now()
         self._deadline = self._began + timeout
         self._reminder = _Reminder()
         self._logged = _logged.get((address, target), _Logged)
@@ -266,6 +269,7 @@ class Request:
 
     def message(self) -> tuple[bytes, float]:
         """The next attempt, and the deadline for its response."""
+        self._attempted = _now()
         if (until := self._wait_until()) == math.inf:
             wait, deadline = "forever", math.inf
         else:
@@ -278,8 +282,11 @@ class Request:
 
     def inspect_at(self) -> float:
         """When to find out why an attempt is still open. Ending the attempt to read the
-        cause in its refusal would lose its place in the queue."""
-        return self._reminder.due if self.inspection else math.inf
+        cause in its refusal would lose its place in the queue. A new attempt may yet be
+        refused at once, with a better cause."""
+        if not self.inspection:
+            return math.inf
+        return max(self._reminder.due, self._attempted + ANSWER_WITHIN)
 
     def take_log(self) -> bool:
         """Whether to log the wait. Of many callers with the same request, one does."""
@@ -312,8 +319,6 @@ class Request:
         left = self._deadline - _now()
         return min(left, REOPEN_AFTER) if left > 0 else REOPEN_AFTER
 
-
-AT_LIMIT = Response(503, b'{"error":"too many terms and runs at once","reason":"limit"}')
 
 _open_grants: dict[tuple[str, type], set[Grant]] = {}  # by address and kind, waiting or granted
 _logged = _Registry[_Logged]()

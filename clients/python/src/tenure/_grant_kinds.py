@@ -11,7 +11,6 @@ from . import (
     _check_seconds,
     _check_type,
     _fake_address,
-    _FakeAddress,
     _limit,
     _log,
     _now,
@@ -76,17 +75,16 @@ def _lease_obstacle(status: Response) -> str:
 
 
 class TermRequest(Request):
-    """It ends without a grant if the sidecar is at its limit. The term then polls."""
+    """It ends with a grant or raises."""
 
     def __init__(self, reader: Reader, timeout: float) -> None:
         super().__init__(reader._address, f"/v1/term{reader._query}", timeout)
         self.inspection = f"/v1/status{reader._query}"
 
     def is_final(self, response: Response) -> bool:
-        reason = response.field("reason")
-        if response.status == 400 or reason == "lease":
+        if response.status in (400, 404):
             raise SetupError(response.why(self.address))
-        return not response.error and reason not in ("standby", "uncertain")
+        return False
 
     def obstacle(self, inspected: Response) -> str:
         return _lease_obstacle(inspected)
@@ -160,13 +158,7 @@ class LockGrant(Grant):
 
     subject = "lock"
     longest_poll = 1.0
-
-    def pause(self, seconds_left: float) -> float:
-        pause = seconds_left / 3 if len(self.siblings) > MOST_QUERIES else 0.0
-        if isinstance(self._address, _FakeAddress):  # its responses last an hour
-            pause = min(pause, self.longest_poll)
-        self.pause_after_end = max(self.pause_after_end, pause)  # an ended lock must not add load
-        return pause
+    most_polls = MOST_QUERIES
 
 
 def _check_key(key: str) -> None:
@@ -187,7 +179,6 @@ class _KeyRequest(_ControlRequest):
     """A request for a key of the group."""
 
     grant_type = LockGrant
-    most_grants = math.inf  # the sidecar reports its limit
     verdict_within = VERDICT_WITHIN
     inspection = "/v1/locks"
 
@@ -266,8 +257,7 @@ def run_request(
     else:
         _check_key(key)
         request = _KeyRunRequest("/v1/once", {"key": key, "run": run_id}, timeout, control_socket)
-        request.more_headers = "" if lapse else "Tenure-Keep: yes\r\n"
-        request.more_headers += "Tenure-Key: constant\r\n" if is_key_constant else ""
+        request.more_headers = "Tenure-Key: constant\r\n" if is_key_constant else ""
     request.subject = f"the run {run_id}"
     request.run_id, request.run_key = str(run_id), key
     request.lapse = "yes" if lapse else "unconfirmed"
@@ -308,7 +298,6 @@ class JoinRequest(_ControlRequest):
     """It ends with a grant or raises."""
 
     grant_type = WorkerGrant
-    most_grants = math.inf
     verdict_within = VERDICT_WITHIN
     subject = "a share of the shards"
 

@@ -21,7 +21,7 @@ from . import (
     _sleep,
     _socket_for,
 )
-from ._grant import AT_LIMIT, FAILED, MIN_POLL_INTERVAL, Grant, Request, Response, is_complete
+from ._grant import FAILED, MIN_POLL_INTERVAL, Grant, Request, Response, is_complete
 from ._grant_kinds import LockGrant, TermRequest
 from ._turns import turns_for
 
@@ -125,9 +125,8 @@ def acquire(request: Request, stop: threading.Event | None) -> Grant | None:
         with contextlib.ExitStack() as cleanup:
             grant = cleanup.enter_context(contextlib.closing(request.grant_type(request.address)))
             cleanup.callback(abandon if request.has_hold else _withdraw, grant)
-            asked, response = _now(), AT_LIMIT
-            if len(grant.siblings) <= request.most_grants:
-                response = _attempt(request, grant, stop)
+            asked = _now()
+            response = _attempt(request, grant, stop)
             if stop and stop.is_set():
                 break
             if grant.accept(response, asked):
@@ -231,7 +230,8 @@ class _LeaseTerm(GrantedTerm):
         Term._outlive_creator(self)
 
 
-def begin(reader: Reader, timeout: float, stop: threading.Event | None) -> GrantedTerm | None:
-    """Waits for a term. None if this sidecar gives no grant for it."""
+def begin(reader: Reader, timeout: float, stop: threading.Event | None) -> GrantedTerm:
+    """Waits for a term."""
     grant = acquire(TermRequest(reader, timeout), stop)
-    return _LeaseTerm(reader, grant, stop) if grant else None
+    assert grant
+    return _LeaseTerm(reader, grant, stop)

@@ -161,7 +161,6 @@ class JobRequest(_ControlRequest):
     """The arguments of schedule(). It serves the whole loop, and ends with a grant or raises."""
 
     grant_type = JobGrant
-    most_grants = math.inf  # the sidecar reports its limit
     needs_query = True  # until then it may lapse
 
     def __init__(
@@ -200,12 +199,11 @@ class JobRequest(_ControlRequest):
         self.run_key = key
         self.subject = f"the job {key!r}"
         self.lapse = "yes" if lapse else "unconfirmed"
-        self.more_headers = "" if lapse else "Tenure-Keep: yes\r\n"
         self._reminder = _Reminder(first=0)
         self._has_connected = False
 
     def message(self) -> tuple[bytes, float]:
-        headers = f"Tenure-Lapse: {self.lapse}\r\n{self.more_headers}"
+        headers = f"Tenure-Lapse: {self.lapse}\r\n"
         return _message("POST", f"{self._target}bind=true", headers), math.inf
 
     def is_final(self, response: Response) -> bool:

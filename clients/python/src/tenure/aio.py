@@ -30,7 +30,7 @@ from tenure._aio_handles import (
 from tenure._aio_job_loop import ScheduledRun, schedule
 from tenure._aio_shards import Shard, shards
 from tenure._aio_sidecar import Cues, query
-from tenure._aio_terms import Lock, Run, Term, _GrantedTerm, _Interruption, _perform
+from tenure._aio_terms import Lock, Run, Term, _Interruption, _perform
 from tenure._grant import FAILED, Request
 from tenure._grant_kinds import (
     Busy,
@@ -133,17 +133,15 @@ class Reader:
 
     @contextlib.asynccontextmanager
     async def _held(self, limit: float, cancel: bool, release: bool) -> AsyncIterator[Term]:
-        interruption, began = _Interruption(), _now()
-        cancels = interruption if cancel else None
+        interruption = _Interruption()
         request = TermRequest(self._sidecar, limit)
         # A term is no mutex, so a thread keeps out only the task that started it.
         entrance = request.address, self._sidecar._query, weakref.ref(interruption.task)
         if not await is_free(entrance, request._deadline):
             raise NotHeld(f"not held within {limit:g} s: {STILL_RUNNING}")
-        if grant := await _aio_grant.acquire(request):
-            term: Term = _GrantedTerm(grant, cancels)
-        else:
-            term = Term(self._sidecar, await self._wait(limit, began), cancels)
+        grant = await _aio_grant.acquire(request)
+        assert grant
+        term = Term(grant, interruption if cancel else None)
         code = None
         try:
             async with _block(term, interruption):
@@ -156,8 +154,7 @@ class Reader:
             raise
         finally:
             term._calls.keep_out(entrance)
-            if grant:
-                await _aio_grant.leave(grant, term._calls, term._subject(), not release, code)
+            await _aio_grant.leave(grant, term._calls, term._subject(), not release, code)
 
     async def each_term(self, work: Callable[[Term], Awaitable[object]]) -> None:
         """Waits for the lease, awaits `work`, and repeats until this task is cancelled.
@@ -184,30 +181,13 @@ class Reader:
         """The Claim of this moment."""
         return await query(self._sidecar, "")
 
-    def watch(self) -> AsyncGenerator[Claim, None]:
+    async def watch(self) -> AsyncGenerator[Claim, None]:
         """A Claim at once, then whenever something may have changed, without end."""
-        return self._claims(math.inf)
-
-    async def _wait(self, timeout: float, began: float) -> Claim:
-        reminder = tenure._Reminder()
-        async with contextlib.aclosing(self._claims(began + timeout)) as claims:
-            async for claim in claims:
-                if claim.seconds_left() > 0:
-                    return claim
-                if claim._status in (400, 404):
-                    raise SetupError(claim._why)
-                reminder.log_wait("the lease", claim._why)
-        raise NotHeld(f"not held within {timeout:g} s: {claim._why}")
-
-    async def _claims(self, deadline: float) -> AsyncGenerator[Claim, None]:
         async with contextlib.aclosing(Cues(self._sidecar)) as cues:
             while True:
                 claim = await query(self._sidecar)
                 yield claim
-                if _now() >= deadline:
-                    return
-                pause = claim.seconds_left() if claim._generation else tenure.UNHEARD
-                await cues.wait(min(pause, deadline - _now()))
+                await cues.wait(claim.seconds_left() if claim._generation else tenure.UNHEARD)
 
 
 def held(
