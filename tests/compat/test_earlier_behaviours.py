@@ -102,6 +102,20 @@ def test_with_fork_keeps_grant_a_child_outlives_its_parent(rig, program, block):
     assert waiting.hear() == "next"
 
 
+@pytest.mark.parametrize("method,is_kept", [("fork", True), (None, False)])
+def test_only_a_forked_worker_of_multiprocessing_keeps_the_lock(rig, program, method, is_kept):
+    text = f"""
+import multiprocessing
+with tenure.lock("import"):
+    multiprocessing.get_context({method!r}).Process(target=time.sleep, args=(600,)).start()
+    os._exit(0)
+"""
+    pod = rig.member()
+    assert program(pod, text, TENURE_FORK_KEEPS_GRANT="true").wait() == 0
+    waiting = program(pod, "with tenure.lock('import'): print('next')")
+    assert waiting.is_silent(LAPSE) if is_kept else waiting.hear() == "next"
+
+
 @pytest.mark.parametrize("value", ["", "1"])
 def test_a_child_has_the_lock_until_its_living_parent_leaves(rig, program, value):
     text = """

@@ -7,6 +7,7 @@ import functools
 import inspect
 import pathlib
 import threading
+import urllib.parse
 import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import Any
@@ -18,17 +19,24 @@ from tests.harness.process import run as run_tenure
 from tests.harness.sidecar import Sidecar
 from tests.harness.waiting import eventually
 
-store_server.need("postgresql", ["initdb", "postgres"], ["psycopg2", "psycopg", "asyncpg"])
+MODULES = ["psycopg2", "psycopg", "asyncpg", "django", "sqlalchemy"]
+store_server.need("postgresql", ["initdb", "postgres"], MODULES)
 
 import asyncpg  # noqa: E402
+import django.apps  # noqa: E402
+import django.conf  # noqa: E402
+import django.db.transaction  # noqa: E402
 import psycopg  # noqa: E402
 import psycopg2  # noqa: E402
+import sqlalchemy.ext.asyncio  # noqa: E402
+import sqlalchemy.orm  # noqa: E402
 import tenure  # noqa: E402
 from tenure import aio  # noqa: E402
 from tests.harness.postgresql_server import PostgresqlServer  # noqa: E402
 
 THREADS = ["psycopg2", "psycopg2-autocommit", "psycopg", "psycopg-autocommit"]
 ASYNCIO = ["async-psycopg", "async-psycopg-autocommit", "asyncpg", "asyncpg-pool"]
+FRAMEWORKS = ["django", "sqlalchemy-session", "sqlalchemy-connection"]
 LATEST = 2**53 - 1  # no sidecar gives a higher generation
 Work = Callable[[Any], Awaitable[None]]
 
@@ -74,10 +82,15 @@ async def entered(manager: Any) -> AsyncIterator[Any]:
 
 async def execute(connection: Any, sql: str) -> None:
     runner = connection if hasattr(connection, "execute") else connection.cursor()
-    await result_of(runner.execute(sql))
+    is_sqlalchemy = hasattr(connection, "get_transaction")
+    await result_of(runner.execute(sqlalchemy.text(sql) if is_sqlalchemy else sql))
 
 
 def is_idle(connection: Any) -> bool:
+    if hasattr(connection, "get_transaction"):
+        return not connection.in_transaction()
+    if hasattr(connection, "in_atomic_block"):
+        return not connection.in_atomic_block and is_idle(connection.connection)
     if hasattr(connection, "is_in_transaction"):
         return not connection.is_closed() and not connection.is_in_transaction()
     return connection.info.transaction_status == 0
@@ -88,6 +101,38 @@ async def write(handle: Any, connection: Any, line: str) -> None:
         await execute(connection, f"INSERT INTO entry VALUES ('{line}')")
 
 
+@contextlib.contextmanager
+def django_connection(url: str) -> Iterator[Any]:
+    """Configures Django only meanwhile."""
+    parts = urllib.parse.urlsplit(url)
+    default = {
+        "ENGINE": f"django.db.backends.{parts.scheme}", "NAME": parts.path[1:],
+        "USER": parts.username, "HOST": parts.hostname, "PORT": parts.port,
+    }  # fmt: skip
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "true")  # the tests run in an event loop
+        patch.setattr(django.apps.apps, "ready", True)  # there are none to load
+        django.conf.settings.configure(DATABASES={"default": default})
+        try:
+            yield django.db.connection
+        finally:
+            django.db.connection.close()
+            django.conf.settings._wrapped = django.conf.empty
+            vars(django.db.connections).clear()
+            django.db.connections.__init__()
+
+
+@contextlib.contextmanager
+def framework_connection(framework: str, url: str) -> Iterator[Any]:
+    if framework == "django":
+        with django_connection(url) as connection:
+            yield connection
+        return
+    engine = sqlalchemy.create_engine(url, poolclass=sqlalchemy.NullPool)
+    with sqlalchemy.orm.Session(engine) if "session" in framework else engine.connect() as made:
+        yield made
+
+
 class Client:
     """The client that belongs to a driver. No loss cancels its work."""
 
@@ -95,11 +140,15 @@ class Client:
         self.driver = driver
         self.is_async = driver in ASYNCIO
         self.api: Any = aio if self.is_async else tenure
-        self._options = {"cancel": False} if self.is_async else {}
+        self.options = {"cancel": False} if self.is_async else {}
 
     @contextlib.asynccontextmanager
     async def connect(self, database: Database) -> AsyncIterator[Any]:
         autocommit = self.driver.endswith("autocommit")
+        if self.driver in FRAMEWORKS:
+            with framework_connection(self.driver, database.url) as one:
+                yield one
+            return
         if self.driver == "asyncpg-pool":
             async with asyncpg.create_pool(database.url, min_size=1) as pool, pool.acquire() as one:
                 yield one
@@ -117,25 +166,27 @@ class Client:
             await result_of(connection.close())
 
     def lock(self, key: str) -> contextlib.AbstractAsyncContextManager[Any]:
-        return entered(self.api.lock(key, 60, **self._options))
+        return entered(self.api.lock(key, 60, **self.options))
 
-    async def _call(self, start: Callable[[Any], Any], work: Work) -> None:
+    async def call(self, start: Callable[[Any], Any], work: Work) -> Any:
+        """Gives `start` the work as a function of this client's kind."""
         if self.is_async:
-            await start(work)
-        else:
-            await asyncio.to_thread(start, lambda handle: asyncio.run(work(handle)))
+            return await start(work)
+        return await asyncio.to_thread(start, lambda handle: asyncio.run(work(handle)))
 
     async def hold(self, kind: str, name: str, work: Work) -> None:
         """Calls `work` with a handle of that kind. `name` is its key or run id."""
         if kind in ("term", "lock"):
-            block = self.lock(name) if kind == "lock" else entered(self.api.held("billing", 60))
-            async with block as handle:
+            block = self.api.lock if kind == "lock" else self.api.held
+            subject = name if kind == "lock" else "billing"
+            async with entered(block(subject, 60, **self.options)) as handle:
                 await work(handle)
         elif kind == "shard":
             await self._hold_draining_shard(work)
         else:
             where = {"key": name} if kind == "run by key" else {"lease": "billing"}
-            await self._call(lambda each: self.api.once(name, each, timeout=60, **where), work)
+            options = {"timeout": 60, **where, **self.options}
+            await self.call(lambda each: self.api.once(name, each, **options), work)
 
     async def _hold_draining_shard(self, work: Work) -> None:
         stop, errors = threading.Event(), []
@@ -150,7 +201,7 @@ class Client:
 
         options = {} if self.is_async else {"stop": stop}
         worker = asyncio.create_task(
-            self._call(lambda each: self.api.shards(1, each, **options), drain)
+            self.call(lambda each: self.api.shards(1, each, **options), drain)
         )
         with contextlib.suppress(asyncio.CancelledError):
             await worker
@@ -173,6 +224,11 @@ def server() -> Iterator[str]:
 @pytest.fixture(scope="module")
 def database(server: str) -> Database:
     return Database(server, "guarded")
+
+
+@pytest.fixture(scope="module")
+def unguarded(server: str) -> Database:
+    return Database(server, "unguarded", is_guarded=False)
 
 
 @pytest.fixture(scope="module")

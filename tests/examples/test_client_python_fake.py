@@ -1,5 +1,7 @@
 """clients/python: what only a fake sidecar does."""
 
+# ruff: noqa: F811
+
 import asyncio
 import contextlib
 import datetime
@@ -11,19 +13,33 @@ from unittest import mock
 
 import pytest
 import tenure
-from node_project import NO_SIDECAR, postgres_port  # noqa: F401
+from node_project import NO_SIDECAR
+from python_drivers import (  # noqa: F401
+    ASYNCIO,
+    FRAMEWORKS,
+    THREADS,
+    Client,
+    django,
+    entered,
+    execute,
+    framework_connection,
+    in_loop,
+    name,
+    server,
+    sqlalchemy,
+    unguarded,
+    write,
+)
 from tenure import aio
 from tenure.testing import AsyncFakeRun, FakeRun, FakeSidecar
-from tests.harness.guarded_writers import PYTHON, call
 
 NIGHT = datetime.datetime(2026, 12, 27, 1, tzinfo=datetime.timezone.utc)
-INSERT = "INSERT INTO entry VALUES ('a')"
 
 
 @pytest.fixture(autouse=True)
 def no_sidecar(monkeypatch):
-    for name, value in NO_SIDECAR.items():
-        monkeypatch.setenv(name, value)
+    for variable, value in NO_SIDECAR.items():
+        monkeypatch.setenv(variable, value)
 
 
 @pytest.fixture
@@ -67,7 +83,7 @@ def test_a_loss_ends_only_the_handles_of_that_name(fake):
         first = term.generation()
         with pytest.raises(tenure.NotHeld, match="lock ended"), tenure.lock("a") as lock:
             fake.lose("a")
-            with pytest.raises(tenure.NotHeld), lock.fenced(None):
+            with pytest.raises(tenure.NotHeld), lock.fenced(mock.Mock()):
                 pytest.fail("the block began")
         assert term.generation() == first
         fake.lose("billing")
@@ -126,82 +142,77 @@ def test_a_schedule_waits_until_it_is_stopped_or_the_fake_is_closed(fake):
         tenure.schedule("a", "@every 1s", pytest.fail)
 
 
-def write_and_fail(connection, execute):
-    with tenure.lock("a") as lock:
-        with lock.fenced(connection):
-            execute(INSERT)
-        with contextlib.suppress(KeyError), lock.fenced(connection):
-            execute(INSERT)
-            raise KeyError
+async def write_and_fail(client, fake, connection, name):
+    """Only the first block's line stays."""
+    with pytest.raises(tenure.NotHeld, match="lock ended"):
+        async with client.lock("a") as lock:
+            await write(lock, connection, name)
+            for error in KeyError, tenure.NotHeld:
+                with pytest.raises(error):
+                    async with entered(lock.fenced(connection)):
+                        await execute(connection, f"INSERT INTO entry VALUES ('{name}')")
+                        if error is KeyError:
+                            raise KeyError
+                        fake.lose()
 
 
-@pytest.mark.parametrize("is_in_transaction", [False, True])
-@pytest.mark.parametrize("driver", ["sqlite3", "psycopg2", "psycopg"])
-def test_fenced_needs_no_fence(fake, postgres_port, driver, is_in_transaction):  # noqa: F811
-    url = f"postgresql://postgres@127.0.0.1:{postgres_port}"
-    connection = pytest.importorskip(driver).connect(":memory:" if driver == "sqlite3" else url)
-    with contextlib.closing(connection):
-        sql = connection.cursor()
-        sql.execute("CREATE TEMPORARY TABLE entry (line text)")
-        connection.commit()
-        if is_in_transaction:
-            sql.execute("DELETE FROM entry")
-        write_and_fail(connection, sql.execute)
-        connection.rollback()
-        sql.execute("SELECT * FROM entry")
-        assert len(sql.fetchall()) == (0 if is_in_transaction else 1)
+@contextlib.asynccontextmanager
+async def own_transaction(client, connection):
+    """As a test's own. It commits."""
+    if client.driver == "django":
+        block = django.db.transaction.atomic()
+    elif client.driver in FRAMEWORKS:
+        block = connection.begin()
+    else:
+        block = connection.transaction() if hasattr(connection, "transaction") else connection
+    async with entered(block):
+        yield
 
 
-@pytest.mark.parametrize("driver", ["asyncpg", "psycopg"])
-def test_fenced_of_asyncio_needs_no_fence(fake, postgres_port, driver):  # noqa: F811
-    module = pytest.importorskip(driver)
-    connect = module.connect if driver == "asyncpg" else module.AsyncConnection.connect
-
-    async def main():
-        sql = await connect(f"postgresql://postgres@127.0.0.1:{postgres_port}")
-        async with aio.lock("a") as lock:
-            async with lock.fenced(sql):
-                await sql.execute("CREATE TEMPORARY TABLE entry (line text UNIQUE)")
-            with contextlib.suppress(KeyError):
-                async with lock.fenced(sql):
-                    await sql.execute(INSERT)
-                    raise KeyError
-        await sql.execute(INSERT)  # the table is there, and the row is not
-        await sql.close()
-
-    asyncio.run(main())
+@pytest.mark.parametrize("driver", THREADS + ASYNCIO + FRAMEWORKS)
+@in_loop
+async def test_fenced_joins_the_transaction_of_a_test(fake, unguarded, name, driver):
+    client = Client(driver)
+    async with client.connect(unguarded) as connection, own_transaction(client, connection):
+        async with client.lock("a") as lock:
+            with pytest.raises(RuntimeError, match="caught an SQL error"):
+                async with entered(lock.fenced(connection)):
+                    with contextlib.suppress(Exception):
+                        await execute(connection, "SELECT 1 / 0")
+        await write_and_fail(client, fake, connection, name)
+        assert name not in unguarded.lines()
+    assert unguarded.lines().count(name) == 1
 
 
-def test_fenced_sends_nothing_to_a_mock(fake):
-    connection = mock.Mock(spec=sqlite3.Connection)
-    write_and_fail(connection, len)
+@pytest.mark.parametrize("driver", ["sqlite3", *FRAMEWORKS])
+@in_loop
+async def test_fenced_takes_sqlite(fake, tmp_path, driver):
+    client, path = Client("psycopg2"), tmp_path / "test.db"
+    with contextlib.ExitStack() as stack:
+        other = stack.enter_context(contextlib.closing(sqlite3.connect(path)))
+        other.execute("CREATE TABLE entry (line text)")
+        url = f"{'sqlite3' if driver == 'django' else 'sqlite'}:///{path}"
+        connection = stack.enter_context(
+            framework_connection(driver, url)
+            if driver in FRAMEWORKS
+            else contextlib.closing(sqlite3.connect(path))
+        )
+        await write_and_fail(client, fake, connection, "a")
+        with tenure.lock("a") as lock, pytest.raises(RuntimeError, match="ended its transaction"):
+            with lock.fenced(connection):
+                await execute(connection, "COMMIT")
+        async with own_transaction(Client(driver), connection):
+            await execute(connection, "INSERT INTO entry VALUES ('b')")
+            await write_and_fail(client, fake, connection, "c")
+            assert other.execute("SELECT * FROM entry").fetchall() == [("a",)]
+        assert other.execute("SELECT * FROM entry").fetchall() == [("a",), ("b",), ("c",)]
+
+
+@pytest.mark.parametrize("driver", ["psycopg2", "asyncpg"])
+@in_loop
+async def test_fenced_sends_nothing_to_a_mock(fake, driver):
+    connection = mock.Mock(spec=sqlalchemy.orm.Session)
+    async with Client(driver).lock("a") as lock, entered(lock.fenced(connection)):
+        async with entered(lock.fenced(connection)) as given:
+            assert given is connection
     assert connection.mock_calls == []
-
-
-WITH_FRAMEWORKS = """
-import contextlib, django, django.conf, tenure, tenure.testing
-from sqlalchemy import create_engine, orm, text
-sqlite = {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
-django.conf.settings.configure(DATABASES={"default": sqlite})
-django.setup()
-from django.db import connection, transaction
-session = orm.Session(create_engine("sqlite://", future=True), future=True)
-with tenure.testing.FakeSidecar.install(), tenure.lock("a") as lock:
-    for database, outer, execute in (
-        (connection, transaction.atomic, connection.cursor().execute),
-        (session, session.begin, lambda sql: session.execute(text(sql))),
-    ):
-        with lock.fenced(database):
-            execute("CREATE TABLE entry AS SELECT 1")
-        with outer():
-            with contextlib.suppress(KeyError), lock.fenced(database):
-                execute("DELETE FROM entry")
-                raise KeyError
-            print(len(execute("SELECT * FROM entry").fetchall()))
-"""
-
-
-def test_fenced_takes_django_and_sqlalchemy_on_sqlite(tmp_path):
-    pytest.importorskip("django")
-    pytest.importorskip("sqlalchemy")
-    assert call(*PYTHON, "-Bc", WITH_FRAMEWORKS, folder=tmp_path) == "1\n1\n"

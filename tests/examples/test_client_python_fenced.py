@@ -2,10 +2,10 @@
 
 # ruff: noqa: F811
 
-import asyncio
 import contextlib
 import sqlite3
 from typing import Any
+from unittest import mock
 
 import pytest
 from python_drivers import (  # noqa: F401
@@ -26,6 +26,7 @@ from python_drivers import (  # noqa: F401
     result_of,
     server,
     tenure,
+    unguarded,
     write,
 )
 
@@ -45,11 +46,6 @@ def client(request: pytest.FixtureRequest) -> Client:
 @pytest.fixture(scope="module")
 def second(server: str) -> Database:
     return Database(server, "second")
-
-
-@pytest.fixture(scope="module")
-def unguarded(server: str) -> Database:
-    return Database(server, "unguarded", is_guarded=False)
 
 
 def state_of(error: BaseException | None) -> str:
@@ -108,19 +104,6 @@ async def test_a_replaced_holder_overwrites_its_successor_only_without_the_fence
 
 
 @in_loop
-async def test_a_handle_that_was_left_cannot_write(
-    client: Client, database: Database, name: str
-) -> None:
-    async with client.connect(database) as connection:
-        async with client.lock(name) as lock:
-            await write(lock, connection, name)
-        with pytest.raises(tenure.NotHeld, match="left"):
-            await write(lock, connection, name)
-        assert is_idle(connection)
-    assert database.lines().count(name) == 1
-
-
-@in_loop
 async def test_the_term_is_committed_before_the_block_and_the_key_stays_text(
     client: Client, database: Database, name: str
 ) -> None:
@@ -149,21 +132,6 @@ async def test_a_block_that_fails_is_rolled_back_and_keeps_its_error(
                     raise KeyError
             assert state_of(caught.value) == state
             assert state or caught.type is KeyError
-            assert is_idle(connection)
-    assert name not in database.lines()
-
-
-@in_loop
-async def test_a_block_that_hides_the_end_of_its_transaction_fails(
-    client: Client, database: Database, name: str
-) -> None:
-    async with client.connect(database) as connection, client.lock(name) as lock:
-        for sql, words in ("SELECT 1 / 0", "caught an SQL error"), ("ROLLBACK", "ended its"):
-            with pytest.raises(RuntimeError, match=words):
-                async with entered(lock.fenced(connection)):
-                    await execute(connection, f"INSERT INTO entry VALUES ('{name}')")
-                    with contextlib.suppress(Exception):
-                        await execute(connection, sql)
             assert is_idle(connection)
     assert name not in database.lines()
 
@@ -278,7 +246,7 @@ async def test_a_missing_fence_is_a_setup_error_with_the_command(
 
 @in_loop
 async def test_an_open_transaction_is_refused_and_left_as_it_was(
-    client: Client, database: Database, unguarded: Database, name: str
+    client: Client, unguarded: Database, name: str
 ) -> None:
     async with client.lock(name) as lock:
         async with client.connect(unguarded) as connection:
@@ -288,25 +256,15 @@ async def test_an_open_transaction_is_refused_and_left_as_it_was(
             assert name not in unguarded.lines()
             await execute(connection, "COMMIT")
             assert name in unguarded.lines()
-        async with client.connect(database) as connection, entered(lock.fenced(connection)):
-            await execute(connection, f"INSERT INTO entry VALUES ('{name}')")
-            with pytest.raises(ValueError, match="do not nest"):
-                await write(lock, connection, "refused")
-    assert name in database.lines()
 
 
 @in_loop
-async def test_another_object_is_refused_at_the_call(
-    client: Client, database: Database, name: str
-) -> None:
-    other = Client("psycopg" if client.is_async else "asyncpg")
-    async with client.lock(name) as lock, other.connect(database) as of_other_client:
+async def test_sqlite_and_mocks_are_refused(client: Client, name: str) -> None:
+    async with client.lock(name) as lock:
         with contextlib.closing(sqlite3.connect(":memory:")) as lite:
-            for wrong in None, database.url, lite:
+            for wrong in lite, mock.Mock():
                 with pytest.raises(TypeError, match="needs a PostgreSQL connection of .*psycopg"):
                     lock.fenced(wrong)
-        with pytest.raises(TypeError, match="use this connection with the handles of tenure"):
-            lock.fenced(of_other_client)
 
 
 def test_the_transaction_block_of_psycopg2_counts_as_open(database: Database, name: str) -> None:
@@ -314,18 +272,3 @@ def test_the_transaction_block_of_psycopg2_counts_as_open(database: Database, na
         with tenure.lock(name) as lock, pytest.raises(ValueError, match="already in a transaction"):
             with lock.fenced(connection):
                 pass
-
-
-@pytest.mark.parametrize("driver", ["async-psycopg", "asyncpg"])
-@in_loop
-async def test_first_calls_can_overlap_but_not_on_one_connection(
-    driver: str, database: Database, name: str
-) -> None:
-    client = Client(driver)
-    async with client.lock(name) as lock, contextlib.AsyncExitStack() as stack:
-        connections = [await stack.enter_async_context(client.connect(database)) for _ in range(4)]
-        calls = [write(lock, connection, name) for connection in [*connections, connections[0]]]
-        *results, shared = await asyncio.gather(*calls, return_exceptions=True)
-    assert results == [None] * 4
-    assert isinstance(shared, ValueError)
-    assert database.lines().count(name) == 4

@@ -12,11 +12,8 @@ from python_drivers import (  # noqa: F401
     database,
     name,
     server,
-    store_server,
 )
 from tests.harness.guarded_writers import CLIENTS, call, need
-
-store_server.need("postgresql", modules=["django", "sqlalchemy"])
 
 pytestmark = [pytest.mark.usefixtures("beside_sidecar"), pytest.mark.xdist_group("python_drivers")]
 SCHEDULERS = "apscheduler==3.11.4", "celery==5.7.0"

@@ -4,10 +4,12 @@ import asyncio
 import concurrent.futures
 import datetime
 import math
+import re
 import signal
 import sys
 import threading
 import zoneinfo
+from unittest import mock
 
 import pytest
 import tenure
@@ -162,25 +164,18 @@ def test_without_cancel_only_a_second_cancellation_reaches_the_work(false, cance
     assert cancel_during(false, work, cancellations, cancel=False) == [code]
 
 
-def test_a_fake_run_shows_success_failure_and_loss():
-    def write(run):
-        with run.fenced("database") as connection:
-            assert (connection, run.id, run.generation()) == ("database", TIME, 7)
-
-    assert FakeRun(NIGHT, generation=7).fire(write).status == "succeeded"
-    failed = FakeRun(NIGHT).fire(lambda run: 1 / 0)
-    assert (failed.status, failed.text) == ("failed", "ZeroDivisionError: division by zero")
-    lost = FakeRun(NIGHT).fire(lambda run: (run.lose(), write(run)))
-    assert lost.status == "interrupted" and isinstance(lost.error, tenure.NotHeld)
-    assert FakeRun(NIGHT).fire(lambda run: run.lose()).status == "interrupted"
-    assert FakeRun(NIGHT).fire(lambda run: (run.lose(), run.complete())).status == "succeeded"
+def test_a_fake_run_has_its_arguments_and_can_be_fired_again():
+    run = FakeRun(NIGHT, generation=7)
+    for _ in range(2):
+        failed = run.fire(lambda run: int(f"{run.id} {run.generation()}"))
+        assert failed.status == "failed" and re.match(f"ValueError: .*'{TIME} 7'", failed.text)
     with pytest.raises(ValueError, match="time zone"):
         FakeRun(NIGHT.replace(tzinfo=None))
 
 
 def test_the_loss_of_a_fake_run_cancels_asyncio_work():
     async def write(run):
-        async with run.fenced(None):
+        async with run.fenced(mock.Mock()):
             assert await run.generation() == 1
 
     async def outlast(run):

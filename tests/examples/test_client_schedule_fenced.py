@@ -21,8 +21,9 @@ def job(database, block):
     return work
 runs = [tenure.testing.FakeRun(datetime.datetime.now().astimezone()) for _ in range(3)]
 runs[2].lose()
-print(*(run.fire(job(None, b)).status for run, b in zip(runs, (str, len, str))), flush=True)
-write = job(psycopg2.connect(""), lambda sql: sql.cursor().execute("SQL"))
+database = psycopg2.connect("")
+print(*(run.fire(job(database, b)).status for run, b in zip(runs, (str, len, str))), flush=True)
+write = job(database, lambda sql: sql.cursor().execute("SQL"))
 tenure.schedule("bill", "@every 1s", write)
 """
 NODE_JOB = """

@@ -2,15 +2,16 @@
 
 import contextlib
 from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import TypeVar
 
 from tenure import NotHeld
 from tenure._aio_session import Session
 from tenure._drivers import IN_TRANSACTION, reserved
+from tenure._fake_session import AsyncFakeSession, only_loss
 from tenure._fence import (
     ENDED_EARLY,
     IS_INTACT,
     NOT_BEGUN,
+    RELEASE,
     Fence,
     Fenceable,
     Step,
@@ -18,17 +19,12 @@ from tenure._fence import (
     sqlstate,
     taken_over,
 )
-from tenure._unfenced import unfenced_awaited
-
-_Connection = TypeVar("_Connection")
 
 
-def fenced(
-    handle: Fenceable, generation: Callable[[], Awaitable[int]], connection: _Connection
-) -> contextlib.AbstractAsyncContextManager[_Connection]:
-    if handle._is_fake:
-        return unfenced_awaited(generation, connection)
-    session = Session(connection)
+def fenced[Connection](
+    handle: Fenceable, generation: Callable[[], Awaitable[int]], connection: Connection
+) -> contextlib.AbstractAsyncContextManager[Connection]:
+    session = AsyncFakeSession(connection) if handle._is_fake else Session(connection)
     fence = Fence(handle, numbered=session.is_asyncpg)
 
     async def begin_term() -> None:
@@ -45,7 +41,7 @@ def fenced(
         await session.execute(*statement)
 
     async def open_transaction() -> None:
-        if not handle._has_begun:
+        if not (handle._has_begun or handle._is_fake):
             await begin_term()
         try:
             await pass_fence()
@@ -56,9 +52,17 @@ def fenced(
             await begin_term()
             await pass_fence()
 
+    async def check() -> None:
+        if handle._is_fake:
+            with only_loss(handle):
+                await generation()
+            await session.execute(RELEASE)
+        elif not await session.execute(IS_INTACT):
+            raise RuntimeError(ENDED_EARLY)
+
     @contextlib.asynccontextmanager
-    async def transaction() -> AsyncIterator[_Connection]:
-        with reserved(connection):
+    async def transaction() -> AsyncIterator[Connection]:
+        with reserved(session.connection):
             if session.is_busy():
                 raise ValueError(IN_TRANSACTION)
             step = Step.OPEN
@@ -67,8 +71,7 @@ def fenced(
                 step = Step.BLOCK
                 yield connection
                 step = Step.CHECK
-                if not await session.execute(IS_INTACT):
-                    raise RuntimeError(ENDED_EARLY)
+                await check()
                 step = Step.COMMIT
                 await session.commit()
             except BaseException as error:

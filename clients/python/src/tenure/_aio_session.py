@@ -20,14 +20,14 @@ _Result = TypeVar("_Result")
 class Session:
     def __init__(self, connection: Any) -> None:
         self.is_asyncpg = driver_of(connection, awaited=True) is Driver.ASYNCPG
-        self._connection = connection
+        self.connection = connection
         self._transaction: Any = None
 
     def is_closed(self) -> bool:
         if not self.is_asyncpg:
-            return bool(self._connection.closed)
+            return bool(self.connection.closed)
         try:
-            return bool(self._connection.is_closed())
+            return bool(self.connection.is_closed())
         except Exception:  # a pool takes a broken connection back at once
             return True
 
@@ -35,12 +35,12 @@ class Session:
         if self.is_closed():
             return False
         if self.is_asyncpg:
-            return bool(self._connection.is_in_transaction())
-        return bool(self._connection.info.transaction_status != 0)
+            return bool(self.connection.is_in_transaction())
+        return bool(self.connection.info.transaction_status != 0)
 
     async def begin(self) -> None:
         async def enter() -> None:
-            transaction = self._connection.transaction()
+            transaction = self.connection.transaction()
             await transaction.__aenter__()
             self._transaction = transaction
 
@@ -51,8 +51,8 @@ class Session:
 
         async def fetch() -> bool:
             if self.is_asyncpg:
-                return bool(await self._connection.fetch(sql, *arguments))
-            async with self._connection.cursor() as cursor:
+                return bool(await self.connection.fetch(sql, *arguments))
+            async with self.connection.cursor() as cursor:
                 await cursor.execute(sql, arguments or None)
                 return sql.startswith("SELECT") and bool(await cursor.fetchall())
 
@@ -102,6 +102,6 @@ class Session:
         if self.is_closed():
             return
         if self.is_asyncpg:
-            self._connection.terminate()
+            self.connection.terminate()
         else:
-            await self._connection.close()
+            await self.connection.close()

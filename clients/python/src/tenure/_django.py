@@ -7,7 +7,7 @@ import importlib
 import sys
 from typing import Any
 
-from ._drivers import classes_of, execute
+from ._drivers import check_vendor, classes_of, execute
 
 IN_ATOMIC = (
     "fenced() commits its own transaction, so it cannot join Django's: pass it "
@@ -41,19 +41,22 @@ def close_broken_connections() -> None:
 
 
 class DjangoSession:
-    def __init__(self, connection: Any) -> None:
-        if connection.vendor != "postgresql":
-            raise TypeError(f"fenced() needs a PostgreSQL connection, not {connection.vendor}")
+    def __init__(self, connection: Any, is_fake: bool) -> None:
+        check_vendor(connection.vendor, is_fake)
         # django.db.connection is one object for all threads.
         is_proxy = ("django", "ConnectionProxy") in classes_of(connection)
         connections = sys.modules["django.db"].connections
         self.connection: Any = connections[connection.alias] if is_proxy else connection
+        self._joins = is_fake  # a test's transaction
         self._atomic: Any = None
 
     def is_closed(self) -> bool:
-        return self.connection.connection is None or bool(self.connection.connection.closed)
+        of_driver = self.connection.connection
+        return of_driver is None or bool(getattr(of_driver, "closed", False))  # SQLite's lacks it
 
     def is_busy(self) -> bool:
+        if self._joins:
+            return False
         if self.connection.in_atomic_block or not self.connection.get_autocommit():
             raise ValueError(IN_ATOMIC)
         return not self.is_closed() and self.connection.connection.info.transaction_status != 0

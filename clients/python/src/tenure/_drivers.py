@@ -54,10 +54,16 @@ def driver_of(connection: object, awaited: bool) -> Driver:
     )
 
 
+def check_vendor(vendor: str, is_fake: bool) -> None:
+    """For the name that Django or SQLAlchemy gives to a kind of database."""
+    if vendor != "postgresql" and not (is_fake and vendor == "sqlite"):
+        raise TypeError(f"fenced() needs a PostgreSQL connection, not {vendor}")
+
+
 def execute(connection: Any, sql: str, arguments: tuple[object, ...]) -> bool:
     """Whether the statement has returned a row on this DB-API connection."""
-    with connection.cursor() as cursor:
-        cursor.execute(sql, arguments or None)
+    with contextlib.closing(connection.cursor()) as cursor:
+        cursor.execute(sql, *[arguments] if arguments else [])
         return sql.startswith("SELECT") and bool(cursor.fetchall())
 
 

@@ -12,6 +12,9 @@ BEFORE_BEGIN = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "SET LOCAL stat
 # Has a row only in a transaction that has passed the fence. It precedes COMMIT, which silently
 # rolls back an aborted transaction, and has an unknown outcome in a terminated session.
 IS_INTACT = "SELECT 1 AS intact WHERE current_setting('tenure.term', true) <> ''"
+# Under a fake, a savepoint stands for both the pass and that check: the same mistakes end it.
+SAVEPOINT = "SAVEPOINT tenure"
+RELEASE, UNDO = f"RELEASE {SAVEPOINT}", f"ROLLBACK TO {SAVEPOINT}"
 ENDED_EARLY = (
     "the block of fenced() ended its transaction, so earlier statements may be committed, and "
     "later ones did not pass the fence: leave commit and rollback to fenced()"
@@ -20,6 +23,7 @@ ENDED_EARLY = (
 STALE, NOT_BEGUN, TERMINATED, ABORTED = "FE001", "FE003", "57P01", "25P02"
 GUARD_LOST = "FE006"
 NOT_INSTALLED = "FE005", GUARD_LOST, "3F000", "42883"  # the last two: no such schema or function
+NO_SAVEPOINT = "25P01", "3B001"  # the first: no transaction either
 MOST_CAUSES = 8
 
 
@@ -27,7 +31,8 @@ class Fenceable(Protocol):
     holder: str
     _fence_name: tuple[str | int, ...]  # (lease), (group, key) or (group, shard, count)
     _has_begun: bool
-    _is_fake: bool  # from a FakeSidecar
+    _is_fake: bool  # a FakeRun, or from a FakeSidecar
+    _why: str  # once it has ended
 
 
 class Step(enum.Enum):
@@ -50,6 +55,7 @@ class Fence:
 
     def __init__(self, handle: Fenceable, numbered: bool = False) -> None:
         self._name, self._holder, self._numbered = handle._fence_name, handle.holder, numbered
+        self._is_fake = handle._is_fake
         self._begin, self._pass = _FUNCTIONS[len(self._name)]
 
     def _call(self, function: str, generation: int) -> Statement:
@@ -61,7 +67,7 @@ class Fence:
         return [*((sql, ()) for sql in BEFORE_BEGIN), self._call(self._begin, generation)]
 
     def to_pass(self, generation: int) -> Statement:
-        return self._call(self._pass, generation)
+        return (SAVEPOINT, ()) if self._is_fake else self._call(self._pass, generation)
 
     def explain(self, error: BaseException, step: Step) -> None:
         """Raises the client's own error in place of the driver's, if it has one."""
@@ -77,6 +83,8 @@ class Fence:
                 f"this database lacks the fence: {_summary(error)}; install it with "
                 f"`tenure fence postgres {flag} {self._name[0]}{table} | psql`"
             ) from error
+        if step is Step.CHECK and (state in NO_SAVEPOINT or "no such savepoint" in str(error)):
+            raise RuntimeError(ENDED_EARLY) from error  # SQLite has no code for it
         if step is Step.CHECK and state == ABORTED:
             raise RuntimeError(
                 "the block of fenced() caught an SQL error, so its transaction was rolled back: "

@@ -2,15 +2,16 @@
 
 import contextlib
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
 
 from . import NotHeld
-from ._django import DjangoSession, is_django, refuse_atomic
-from ._drivers import IN_TRANSACTION, Driver, driver_of, execute, reserved
+from ._django import DjangoSession, is_django
+from ._drivers import IN_TRANSACTION, reserved
+from ._fake_session import FakeSession, is_mock, only_loss
 from ._fence import (
     ENDED_EARLY,
     IS_INTACT,
     NOT_BEGUN,
+    RELEASE,
     Fence,
     Fenceable,
     Step,
@@ -18,66 +19,26 @@ from ._fence import (
     sqlstate,
     taken_over,
 )
+from ._session import Session
 from ._sqlalchemy import SqlAlchemySession, is_sqlalchemy
-from ._unfenced import unfenced
-
-_Connection = TypeVar("_Connection")
 
 
-class _Session:
-    """A connection of psycopg2 or psycopg 3. Their own transaction blocks work with and without
-    autocommit, and change no setting."""
-
-    def __init__(self, connection: Any) -> None:
-        self._driver = driver_of(connection, awaited=False)
-        refuse_atomic(connection)
-        self.connection = connection
-        self._transaction: Any = None
-
-    def is_closed(self) -> bool:
-        return bool(self.connection.closed)
-
-    def is_busy(self) -> bool:
-        return not self.is_closed() and self.connection.info.transaction_status != 0
-
-    def begin(self) -> None:
-        connection = self.connection
-        transaction = connection if self._driver is Driver.PSYCOPG2 else connection.transaction()
-        try:
-            transaction.__enter__()
-        except connection.ProgrammingError as error:  # inside psycopg2's `with connection`
-            raise ValueError(IN_TRANSACTION) from error
-        self._transaction = transaction
-
-    def execute(self, sql: str, arguments: tuple[object, ...] = ()) -> bool:
-        return execute(self.connection, sql, arguments)
-
-    def commit(self) -> None:
-        transaction, self._transaction = self._transaction, None
-        transaction.__exit__(None, None, None)
-
-    def roll_back(self, error: BaseException) -> None:
-        """If that fails, as in the middle of a statement, closing the connection has its effect."""
-        transaction, self._transaction = self._transaction, None
-        if transaction is not None:
-            with contextlib.suppress(Exception):
-                transaction.__exit__(type(error), error, error.__traceback__)
-            if self.is_busy():
-                self.connection.close()
-
-
-def _session_of(connection: object) -> _Session | DjangoSession | SqlAlchemySession:
+def _session_of(
+    connection: object, is_fake: bool
+) -> Session | FakeSession | DjangoSession | SqlAlchemySession:
+    if is_fake and is_mock(connection):
+        return FakeSession(connection)
     if is_django(connection):
-        return DjangoSession(connection)
-    return SqlAlchemySession(connection) if is_sqlalchemy(connection) else _Session(connection)
+        return DjangoSession(connection, is_fake)
+    if is_sqlalchemy(connection):
+        return SqlAlchemySession(connection, is_fake)
+    return FakeSession(connection) if is_fake else Session(connection)
 
 
-def fenced(
-    handle: Fenceable, generation: Callable[[], int], connection: _Connection
-) -> contextlib.AbstractContextManager[_Connection]:
-    if handle._is_fake:
-        return unfenced(generation, connection)
-    session, fence = _session_of(connection), Fence(handle)
+def fenced[Connection](
+    handle: Fenceable, generation: Callable[[], int], connection: Connection
+) -> contextlib.AbstractContextManager[Connection]:
+    session, fence = _session_of(connection, handle._is_fake), Fence(handle)
 
     def begin_term() -> None:
         statements = fence.to_begin(generation())
@@ -93,7 +54,7 @@ def fenced(
         session.execute(*statement)
 
     def open_transaction() -> None:
-        if not handle._has_begun:
+        if not (handle._has_begun or handle._is_fake):
             begin_term()
         try:
             pass_fence()
@@ -104,8 +65,16 @@ def fenced(
             begin_term()
             pass_fence()
 
+    def check() -> None:
+        if handle._is_fake:
+            with only_loss(handle):
+                generation()
+            session.execute(RELEASE)
+        elif not session.execute(IS_INTACT):
+            raise RuntimeError(ENDED_EARLY)
+
     @contextlib.contextmanager
-    def transaction() -> Iterator[_Connection]:
+    def transaction() -> Iterator[Connection]:
         with reserved(session.connection):
             if session.is_busy():
                 raise ValueError(IN_TRANSACTION)
@@ -115,8 +84,7 @@ def fenced(
                 step = Step.BLOCK
                 yield connection
                 step = Step.CHECK
-                if not session.execute(IS_INTACT):
-                    raise RuntimeError(ENDED_EARLY)
+                check()
                 step = Step.COMMIT
                 session.commit()
             except BaseException as error:

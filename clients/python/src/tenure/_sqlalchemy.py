@@ -5,7 +5,7 @@ Otherwise a Session would keep objects that another holder has changed since."""
 import contextlib
 from typing import Any
 
-from ._drivers import classes_of
+from ._drivers import check_vendor, classes_of
 
 _SESSION, _SCOPED = ("sqlalchemy", "Session"), ("sqlalchemy", "scoped_session")
 _CLASSES = {_SESSION, _SCOPED, ("sqlalchemy", "Connection")}
@@ -16,23 +16,26 @@ def is_sqlalchemy(connection: object) -> bool:
 
 
 class SqlAlchemySession:
-    def __init__(self, connection: Any) -> None:
+    def __init__(self, connection: Any, is_fake: bool) -> None:
         self.connection: Any = connection() if _SCOPED in classes_of(connection) else connection
         self._is_orm = _SESSION in classes_of(self.connection)
-        kind = (self.connection.get_bind() if self._is_orm else self.connection).dialect.name
-        if kind != "postgresql":
-            raise TypeError(f"fenced() needs a PostgreSQL connection, not {kind}")
+        bind = self.connection.get_bind() if self._is_orm else self.connection
+        check_vendor(bind.dialect.name, is_fake)
         self._transaction: Any = None
+        self._joins = is_fake  # a test's transaction
+        self._is_nested = False
         self._last_used: Any = None
 
     def is_closed(self) -> bool:
         return self._last_used is not None and bool(self._last_used.invalidated)
 
     def is_busy(self) -> bool:
-        return bool(self.connection.in_transaction())
+        return not self._joins and bool(self.connection.in_transaction())
 
     def begin(self) -> None:
-        self._transaction = self.connection.begin()
+        self._is_nested = self._joins and self.connection.in_transaction()
+        begin = self.connection.begin_nested if self._is_nested else self.connection.begin
+        self._transaction = begin()
         if self._is_orm:
             self.connection.expire_all()  # even with expire_on_commit=False
 
@@ -50,6 +53,7 @@ class SqlAlchemySession:
     def roll_back(self, error: BaseException) -> None:
         """After a commit by the block, the open transaction is another one."""
         if self._transaction is not None:
+            nested = self._is_nested and self.connection.get_nested_transaction()
             with contextlib.suppress(Exception):
-                (self.connection.get_transaction() or self._transaction).rollback()
+                (nested or self.connection.get_transaction() or self._transaction).rollback()
             self._transaction = None

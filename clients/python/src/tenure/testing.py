@@ -11,23 +11,27 @@ import asyncio
 import contextlib
 import datetime
 import threading
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any
 
-from tenure import NotHeld, _check_ran, _check_work
+from tenure import _LEFT, NotHeld, _aio_fenced, _check_ran, _check_work, _fenced
 from tenure._aio_executor import ExecutorCalls
 from tenure._aio_job_loop import error_of, judge_task
 from tenure._aio_terms import _Interruption
+from tenure._fake_grants import NAME
 from tenure._fake_sidecar import FakeSidecar
 from tenure._job import Outcome, judge
 
 __all__ = ["AsyncFakeRun", "FakeRun", "FakeSidecar", "Outcome"]
 
-_Connection = TypeVar("_Connection")
 _LOST = "the lock was lost"
 
 
 class _Fake:
+    ended: threading.Event | asyncio.Event
+    _is_fake = True
+    _has_begun = False
+
     def __init__(
         self,
         scheduled_time: datetime.datetime,
@@ -44,7 +48,8 @@ class _Fake:
         self.id = self.scheduled_time.strftime("%Y-%m-%dT%H:%M:%SZ")
         self.attempt = attempt
         self.key = key
-        self.holder = "test"
+        self.holder = NAME
+        self._fence_name: tuple[str | int, ...] = NAME, key
         self._generation = generation
         self._why = ""
         self._is_complete = False
@@ -56,6 +61,19 @@ class _Fake:
     def complete(self) -> None:
         self._is_complete = True
 
+    @contextlib.contextmanager
+    def _attempt(self) -> Iterator[None]:
+        """As a real run, it has ended once its work has returned."""
+        if self._why == _LEFT:  # it is fired again
+            self._why, self._is_complete = "", False
+            self._create_event()
+        try:
+            with FakeSidecar._share():
+                yield
+        finally:
+            self._why = self._why or _LEFT
+            self.ended.set()
+
     def _held_generation(self) -> int:
         if self._why:
             raise NotHeld(self._why)
@@ -65,17 +83,19 @@ class _Fake:
 class FakeRun(_Fake):
     """A ScheduledRunHandle for one attempt."""
 
+    ended: threading.Event
+
     def _create_event(self) -> None:
         self.ended = threading.Event()
 
     def generation(self) -> int:
         return self._held_generation()
 
-    @contextlib.contextmanager
-    def fenced(self, connection: _Connection) -> Iterator[_Connection]:
-        """Raises NotHeld after lose(). It sends nothing to the connection."""
-        self.generation()
-        yield connection
+    def fenced[Connection](
+        self, connection: Connection
+    ) -> contextlib.AbstractContextManager[Connection]:
+        """The transaction of a FakeSidecar's handles. After lose(), it raises NotHeld."""
+        return _fenced.fenced(self, self.generation, connection)
 
     def lose(self) -> None:
         """Loses the run, before fire() or during it."""
@@ -86,17 +106,18 @@ class FakeRun(_Fake):
         """Calls `work` with this run, and returns what schedule() would report. Unless a
         FakeSidecar is installed, it installs one meanwhile."""
         _check_work(work)
-        try:
-            with FakeSidecar._share():
+        with self._attempt():
+            try:
                 _check_ran(work(self))
-        except (Exception, SystemExit) as error:
-            return judge(error, self._why, self._is_complete)
-        return judge(None, self._why, self._is_complete)
+            except (Exception, SystemExit) as error:
+                return judge(error, self._why, self._is_complete)
+            return judge(None, self._why, self._is_complete)
 
 
 class AsyncFakeRun(_Fake):
     """FakeRun for tenure.aio."""
 
+    ended: asyncio.Event
     _interruption: _Interruption | None = None
 
     def _create_event(self) -> None:
@@ -107,10 +128,10 @@ class AsyncFakeRun(_Fake):
             self._interruption.unschedule()  # as in a real run
         return self._held_generation()
 
-    @contextlib.asynccontextmanager
-    async def fenced(self, connection: _Connection) -> AsyncIterator[_Connection]:
-        await self.generation()
-        yield connection
+    def fenced[Connection](
+        self, connection: Connection
+    ) -> contextlib.AbstractAsyncContextManager[Connection]:
+        return _aio_fenced.fenced(self, self.generation, connection)
 
     def lose(self) -> None:
         """Loses the run, which cancels the work unless fire() has `cancel=False`."""
@@ -123,7 +144,7 @@ class AsyncFakeRun(_Fake):
         self, work: Callable[[Any], Awaitable[object]], *, cancel: bool = True
     ) -> Outcome:
         _check_work(work, awaited=True)
-        with FakeSidecar._share():
+        with self._attempt():
             return await self._fire(work, cancel)
 
     async def _fire(self, work: Callable[[Any], Awaitable[object]], cancel: bool) -> Outcome:
