@@ -74,7 +74,7 @@ tenure_once() {
       return $?
       ;;
   esac
-  case $1 in -[a-z]) _tenure_fail 64 "tenure_once has no option $1" || return $? ;; esac
+  case $1 in -[a-zA-Z]) _tenure_fail 64 "tenure_once has no option $1" || return $? ;; esac
   [ -z "$_tenure_run_key" ] || [ -z "$_tenure_run_lease" ] ||
     _tenure_fail 64 'tenure_once takes a key or a lease, not both' || return $?
   _tenure_check_work "$2" || return $?

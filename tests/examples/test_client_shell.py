@@ -313,7 +313,7 @@ def test_a_mistake_fails_before_any_request(script, false):
     mistakes = (
         "tenure_once id no_such_function", "tenure_once -x true id true",
         "tenure_once -k '' id true", "tenure_each_term '' no_such_function",
-        "tenure_held '' 5s", "tenure_complete",
+        "tenure_held '' 5s", "tenure_complete", "tenure_once -K true true",
     )  # fmt: skip
     sockets = dict.fromkeys(("TENURE_SOCKET", "TENURE_CONTROL_SOCKET"), false.address)
     one = script("".join(f"{each}; echo $?\n" for each in mistakes), sockets)

@@ -1,5 +1,5 @@
-// Limits the connections of a process, because a sidecar drops those beyond 256
-// and refuses watches beyond 32.
+// Limits the connections of a process, because a sidecar drops those beyond its
+// limit and refuses watches beyond 32.
 //
 // Thread safety: everything here may be shared by threads.
 // Invariants: one request is open at a time. A call never gets the answer to a

@@ -472,7 +472,7 @@ def _log_loss(subject: str, why: str) -> None:
 
 
 class _SharedQuery:
-    """Keeps one request open at a time, because a sidecar drops connections beyond 256.
+    """Keeps one request open at a time, because a sidecar limits its connections.
 
     A call never takes the answer to a request that was already open, which may predate
     a loss that the caller knows of. It shares the next request with all who wait."""
