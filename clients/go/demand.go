@@ -51,11 +51,8 @@ func (d demand) isRun() bool { return d.run != "" || d.job != nil }
 // headers lets the sidecar replace a silent caller. By default a run lapses only
 // until its first query, so that a process which froze while it waited stalls nobody.
 func (d demand) headers() string {
-	switch {
-	case !d.isRun() || d.lapse:
+	if !d.isRun() || d.lapse {
 		return "Tenure-Lapse: yes\r\n"
-	case d.kind == lockKind:
-		return "Tenure-Lapse: unconfirmed\r\nTenure-Keep: yes\r\n"
 	}
 	return "Tenure-Lapse: unconfirmed\r\n"
 }

@@ -40,12 +40,12 @@ var (
 // are like a lock.
 type kind struct {
 	name     string
-	most     int    // waiting or open on one socket; the sidecar refuses more
+	most     int    // waiting or open in this process, on one socket; the sidecar has its own limit
 	question string // the request that keeps it alive, without the id
 }
 
 var (
-	termKind   = &kind{"term", 64, "GET /v1/grant?grant="}
+	termKind   = &kind{"term", 1024, "GET /v1/grant?grant="}
 	lockKind   = &kind{"lock", 1024, "GET /v1/grant?grant="}
 	workerKind = &kind{"worker", 64, "GET /v1/shards?grant="}
 )

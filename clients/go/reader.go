@@ -107,63 +107,31 @@ type Reader struct {
 // handover waits for that.
 func (r Reader) Held(ctx context.Context) (*Term, error) {
 	term, err := r.held(ctx, keptUntilAbandoned)
-	if term != nil && term.granted != nil {
-		term = closeWhenDropped(ctx, term)
+	if err != nil {
+		return nil, err
 	}
-	return term, err
+	return closeWhenDropped(ctx, term), nil
 }
 
 func (r Reader) held(ctx context.Context, kept keeping) (*Term, error) {
-	r = r.within(ctx)
-	waiting, stop := ctx, context.CancelFunc(func() {})
-	if r.Timeout > 0 {
-		waiting, stop = context.WithTimeout(ctx, r.Timeout)
-	}
-	defer stop()
-	wanted := demand{kind: termKind, route: "/v1/term", lease: r.Lease}
-	wait := beginWait(r.address(), wanted)
+	wait := beginWait(r.within(ctx).address(), demand{kind: termKind, route: "/v1/term", lease: r.Lease})
 	defer wait.stop()
-	timedOut := func(why notHeld) error {
-		return notHeld(fmt.Sprintf("not held within %v: %s", r.Timeout, why))
-	}
 	granted, claim := wait.acquire(ctx, max(r.Timeout, 0), mayBeGranted)
 	switch {
 	case granted != nil:
 		return beginGrant(ctx, granted, claim, kept), nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case !mayBeGranted(claim):
+		return nil, &SetupError{string(claim.why)}
 	case claim.reason == "standby":
-		return nil, timedOut(claim.why + "; allow a longer timeout, or move the lease with `tenure hand-over`")
-	case mayBeGranted(claim):
-		return nil, timedOut(claim.why)
+		claim.why += "; allow a longer timeout, or move the lease with `tenure hand-over`"
 	}
-	// A sidecar at its limit still reports its status.
-	var term *Term
-	var err error
-	r.Watch(waiting, func(claim Claim) bool {
-		switch {
-		case claim.status == http.StatusNotFound, claim.status == http.StatusBadRequest:
-			err = &SetupError{string(claim.why)}
-			return false
-		case claim.Left() == 0:
-			wait.refused(claim)
-			err = timedOut(claim.why)
-			return true
-		}
-		term, err = begin(ctx, r, wanted.subject(), claim), nil
-		return false
-	})
-	if term == nil && ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
-	return term, err
+	return nil, notHeld(fmt.Sprintf("not held within %v: %s", r.Timeout, claim.why))
 }
 
 func mayBeGranted(refusal Claim) bool {
-	if refusal.status == http.StatusConflict || refusal.status == http.StatusServiceUnavailable {
-		return refusal.reason != "" && refusal.reason != "limit"
-	}
-	return refusal.status == 0
+	return refusal.status != http.StatusNotFound && refusal.status != http.StatusBadRequest
 }
 
 // Ask is the Claim of this moment, within a second, or two beside other calls.

@@ -16,7 +16,7 @@ type Term struct{ *termState }
 // termState is shared by the program's Term and the goroutine that follows it.
 type termState struct {
 	query   func() Claim
-	granted *grant // nil if there is none, or the caller unlocks it
+	granted *grant // nil if the caller unlocks it
 	closing sync.Once
 	ctx     context.Context
 	end     context.CancelCauseFunc // the first cause stays
@@ -41,14 +41,6 @@ func newTerm(ctx context.Context, subject string, query func() Claim, claim Clai
 		query: query, ctx: ctx, end: end, claim: claim, holder: claim.holder, lease: claim.lease,
 		subject: subject, fence: leaseFence(claim.lease),
 	}}
-}
-
-// begin follows the status of a sidecar that gave no grant.
-func begin(ctx context.Context, reader Reader, subject string, claim Claim) *Term {
-	term := newTerm(ctx, subject, reader.askAgain, claim)
-	term.fake = isFake(reader.Address)
-	go term.follow(reader)
-	return term
 }
 
 // beginGrant follows a grant.
@@ -160,18 +152,6 @@ func (t *Term) whyLost() error {
 	t.lock.Lock()
 	defer t.lock.Unlock()
 	return t.lost
-}
-
-func (t *Term) follow(reader Reader) {
-	cues := cues{reader: reader}
-	defer cues.close()
-	for t.ctx.Err() == nil {
-		cues.wait(t.ctx, min(askEvery, t.left()))
-		if t.ctx.Err() == nil {
-			// A frozen sidecar must not delay the end.
-			t.hear(reader.query(shortValidity).waitAtMost(t.left()))
-		}
-	}
 }
 
 // valid is 0 only once the term has ended.

@@ -76,7 +76,7 @@ def test_a_job_warns_once_of_a_tick_that_was_used_up(false: Any, replica: Start)
     false.routes[b"/v1/once"] = says.whole(says.done(60_000))
     job = replica(pod)
     assert job.say("do") == replica(pod, "0", "lapse").say("do") == skipped
-    assert [b"Tenure-Keep: yes" in request for request in false.requests] == [True, False]
+    assert [b"Tenure-Lapse: yes" in request for request in false.requests] == [False, True]
     false.routes[b"/v1/once"] = says.whole(says.done(600_000))
     assert job.say("do").endswith("used up this tick")
     assert job.hear() == job.say("do") == skipped
