@@ -44,14 +44,22 @@ type singleConnection interface {
 	Raw(use func(driverConn any) error) error
 }
 
+type stateError interface {
+	error
+	SQLState() string
+}
+
+type fieldError interface {
+	error
+	Field(code byte) string
+}
+
 // sqlState is "" unless err comes from a PostgreSQL server.
 func sqlState(err error) string {
-	var reported interface{ SQLState() string }
-	if errors.As(err, &reported) {
+	if reported, found := errors.AsType[stateError](err); found {
 		return reported.SQLState()
 	}
-	var fields interface{ Field(code byte) string }
-	if errors.As(err, &fields) {
+	if fields, found := errors.AsType[fieldError](err); found {
 		return fields.Field('C')
 	}
 	return ""
@@ -75,7 +83,7 @@ func checkDatabase(ctx context.Context, db Database) error {
 			return errInTransaction
 		}
 		if err != nil {
-			return blameDatabaseKind(ctx, connection, err)
+			return executorOf(ctx, connection).blameDatabaseKind(err)
 		}
 	}
 	if began[0] == began[1] {
@@ -84,13 +92,23 @@ func checkDatabase(ctx context.Context, db Database) error {
 	return nil
 }
 
-// blameDatabaseKind explains the error, if any, of one of the client's own statements.
-// Without an SQLSTATE, it comes either from a broken session or from another kind of database.
-func blameDatabaseKind(ctx context.Context, failed session, err error) error {
-	if err == nil || sqlState(err) != "" {
+// executor sends a statement without parameters in one session.
+type executor func(statement string) error
+
+func executorOf(ctx context.Context, one session) executor {
+	return func(statement string) error {
+		_, err := one.ExecContext(ctx, statement)
 		return err
 	}
-	if _, broken := failed.ExecContext(ctx, "SELECT 1"); broken != nil {
+}
+
+// run sends one of the client's own statements.
+func (exec executor) run(statement string) error { return exec.blameDatabaseKind(exec(statement)) }
+
+// blameDatabaseKind explains the error, if any, of one of the client's own statements.
+// Without an SQLSTATE, it comes either from a broken session or from another kind of database.
+func (exec executor) blameDatabaseKind(err error) error {
+	if err == nil || sqlState(err) != "" || exec("SELECT 1") != nil {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errNotPostgres, err)

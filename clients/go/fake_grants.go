@@ -1,6 +1,7 @@
 package tenure
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -107,8 +108,9 @@ func (f *fakeGrants) disconnect(owner any) {
 	maps.DeleteFunc(f.grants, func(_ string, grant *fakeGrant) bool { return grant.owner == owner })
 }
 
-// lose takes "" for all. A lost grant keeps other callers out until it is unlocked.
-func (f *fakeGrants) lose(name string) {
+// lose takes "" for all, and tells whether it found any grant. A lost grant keeps other callers
+// out until it is unlocked.
+func (f *fakeGrants) lose(name string) (found bool) {
 	lease := f.leaseKey(name)
 	maps.DeleteFunc(f.leases, func(each string, _ int) bool { return name == "" || each == lease })
 	for _, grant := range f.grants {
@@ -116,8 +118,11 @@ func (f *fakeGrants) lose(name string) {
 		if grant.claim["lease"] != nil {
 			wanted = lease
 		}
-		grant.lost = grant.lost || name == "" || grant.name == wanted
+		if name == "" || grant.name == wanted {
+			grant.lost, found = true, true
+		}
 	}
+	return found
 }
 
 func fakeClaim(generation int, holder string) object {
@@ -139,7 +144,7 @@ func (f *fakeGrants) groupClaim() object {
 }
 
 func (f *fakeGrants) leaseKey(name string) string {
-	if name == f.firstLease {
+	if name == cmp.Or(f.firstLease, fakeName) {
 		return ""
 	}
 	return name
@@ -258,6 +263,9 @@ func (f *fakeGrants) unlock(id, code string) fakeAnswer {
 		return fakeAnswer{http.StatusOK, object{}}
 	}
 	delete(f.grants, id)
+	if grant.lost {
+		return fakeRefusal("lost", "")
+	}
 	recorded := grant.run.kind != "" && code == "0"
 	if recorded {
 		f.done[grant.run] = true

@@ -32,7 +32,7 @@ func NewFakeRun(scheduled time.Time) *FakeRun {
 // Fire calls work with this run, and returns what Schedule would report. Unless a
 // FakeSidecar is installed, it installs one meanwhile.
 func (r *FakeRun) Fire(work func(ScheduledRun) error) Outcome {
-	_, remove := installFake()
+	_, remove := installFake("")
 	defer remove()
 	return performAttempt(r, work, &r.completed)
 }
@@ -48,10 +48,9 @@ func (r *FakeRun) Generation() (int64, error) {
 	return r.Token, nil
 }
 
-// Fenced is ErrNotHeld after Lose. Otherwise it runs work in a transaction without a
-// fence, or with a nil *sql.Tx if db is nil.
+// Fenced is that of a FakeSidecar's handle. After Lose, it rolls back and is ErrNotHeld.
 func (r *FakeRun) Fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
-	return unfenced(ctx, r, db, work)
+	return writer{handle: r, replaced: func() error { return context.Cause(r.ctx) }}.fenced(ctx, db, work)
 }
 
 // Context is cancelled by Lose.

@@ -22,17 +22,18 @@ const (
 // fakes guards all fake sidecars and their requests.
 var fakes = struct {
 	sync.Mutex
-	count int
-	open  map[string]*FakeSidecar // by address
-	// It answers the calls whose context names no fake, as long as any fake has a user.
-	shared *FakeSidecar
-	users  int
+	count     int
+	open      map[string]*FakeSidecar // by address
+	installed []*FakeSidecar          // of the tests that are running, oldest first
 }{open: map[string]*FakeSidecar{}}
 
 // FakeSidecar answers calls in memory, for a unit test. It is the only pod of its group, and
 // holds every lease. Its schedules never fire, and its handles' Fenced needs no fence.
+// Unlike the real one, that also accepts SQLite and a connection with an open transaction.
 type FakeSidecar struct {
 	address string
+	test    string       // the name of the test that installed it
+	shared  *FakeSidecar // answers this test's calls whose context names no fake; may be itself
 	grants  *fakeGrants
 	waiting []*fakeRequest // in the order of their arrival
 	closed  chan struct{}
@@ -41,41 +42,62 @@ type FakeSidecar struct {
 // TB is the part of testing.TB that InstallFakeSidecar needs.
 type TB interface {
 	Helper()
+	Name() string
 	Cleanup(func())
 }
 
 // InstallFakeSidecar lets an empty fake answer all calls of this process until the test ends.
 //
-// Tests that overlap share the fake of the first one. To give a parallel test its own keys
-// and runs, derive the context of its calls from FakeSidecar.Context.
+// A subtest's fake hides that of its parent. Other tests that overlap share the fake of the
+// first one. To give a parallel test its own keys and runs, derive the context of its calls
+// from FakeSidecar.Context.
 func InstallFakeSidecar(t TB) *FakeSidecar {
 	t.Helper()
-	fake, remove := installFake()
+	fake, remove := installFake(t.Name())
 	t.Cleanup(remove)
 	return fake
 }
 
-func installFake() (fake *FakeSidecar, remove func()) {
+func installFake(test string) (fake *FakeSidecar, remove func()) {
 	fakes.Lock()
 	defer fakes.Unlock()
 	fakes.count++
-	fakes.users++
 	fake = &FakeSidecar{
-		address: fmt.Sprint(fakePrefix, fakes.count), grants: newFakeGrants(), closed: make(chan struct{}),
+		address: fmt.Sprint(fakePrefix, fakes.count), test: test, grants: newFakeGrants(), closed: make(chan struct{}),
+	}
+	fake.shared = fake
+	if slices.ContainsFunc(fakes.installed, fake.runsBeside) {
+		fake.shared = sharedFake()
 	}
 	fakes.open[fake.address] = fake
-	if fakes.shared == nil {
-		fakes.shared = fake
+	fakes.installed = append(fakes.installed, fake)
+	return fake, fake.remove
+}
+
+// runsBeside is false only if the other fake's test waits for this one, as its parent does.
+func (f *FakeSidecar) runsBeside(other *FakeSidecar) bool {
+	return f.test == "" || !strings.HasPrefix(f.test+"/", other.test+"/")
+}
+
+// sharedFake is nil if no fake is installed. It needs the lock of fakes.
+func sharedFake() *FakeSidecar {
+	if len(fakes.installed) == 0 {
+		return nil
 	}
-	return fake, func() {
-		fakes.Lock()
-		defer fakes.Unlock()
-		if fake != fakes.shared {
+	return fakes.installed[len(fakes.installed)-1].shared
+}
+
+// remove leaves a shared fake open until the last test ends, because any test may have its handles.
+func (f *FakeSidecar) remove() {
+	fakes.Lock()
+	defer fakes.Unlock()
+	fakes.installed = slices.DeleteFunc(fakes.installed, func(each *FakeSidecar) bool { return each == f })
+	if f.shared != f {
+		f.close()
+	}
+	if len(fakes.installed) == 0 {
+		for _, fake := range fakes.open {
 			fake.close()
-		}
-		if fakes.users--; fakes.users == 0 {
-			fakes.shared.close()
-			fakes.shared = nil
 		}
 	}
 }
@@ -95,11 +117,19 @@ func (f *FakeSidecar) within(ctx context.Context) context.Context {
 	return context.WithValue(ctx, fakeKey{}, f.address)
 }
 
-// Lose ends the open handles of this key or lease, or with "" all, as in a takeover.
+// Lose ends the open handles of this key or lease, or with "" all, as in a takeover. If this
+// fake has none, it ends those of the fake that overlapping tests share.
 func (f *FakeSidecar) Lose(name string) {
 	fakes.Lock()
 	defer fakes.Unlock()
-	f.grants.lose(name)
+	if f.grants.lose(name) {
+		return
+	}
+	for _, fake := range fakes.open {
+		if fake.shared == fake {
+			fake.grants.lose(name)
+		}
+	}
 }
 
 // fakeAddress is "" unless a fake answers calls with this context.
@@ -109,10 +139,10 @@ func fakeAddress(ctx context.Context) string {
 	}
 	fakes.Lock()
 	defer fakes.Unlock()
-	if fakes.shared == nil {
-		return ""
+	if fake := sharedFake(); fake != nil {
+		return fake.address
 	}
-	return fakes.shared.address
+	return ""
 }
 
 func isFake(address string) bool { return strings.HasPrefix(address, fakePrefix) }

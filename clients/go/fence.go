@@ -57,7 +57,7 @@ func (c Claim) group() string {
 // was then committed. It is a *SetupError if db is wrong or lacks the fence. Both wrap the
 // driver's error. Other errors are returned unchanged, such as that of a lost commit.
 func (t *Term) Fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
-	return t.fenced(ctx, t, db, work)
+	return t.writer(t).fenced(ctx, db, work)
 }
 
 // Fenced is like Term.Fenced.
@@ -68,68 +68,85 @@ func (l *HeldLock) Fenced(ctx context.Context, db Database, work func(*sql.Tx) e
 // Fenced is like Term.Fenced. It still writes while the shard drains, unless ctx is the
 // shard's own context, which a drain cancels.
 func (s *Shard) Fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
-	return s.term.fenced(ctx, s, db, work)
+	return s.term.writer(s).fenced(ctx, db, work)
 }
 
-func (t *Term) fenced(ctx context.Context, handle Handle, db Database, work func(*sql.Tx) error) error {
-	switch {
-	case work == nil:
+// writer is a handle with the fence of its term.
+type writer struct {
+	handle   Handle
+	fence    *fence       // nil under a fake
+	replaced func() error // only under a fake, where it stands for the fence's verdict
+}
+
+func (t *Term) writer(handle Handle) writer {
+	if t.fake {
+		return writer{handle: handle, replaced: t.replacedInFake}
+	}
+	return writer{handle: handle, fence: t.fence}
+}
+
+func (w writer) fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
+	if work == nil {
 		return errNilWork
-	case t.fake:
-		return unfenced(ctx, handle, db, work)
 	}
-	return t.fence.run(ctx, handle, db, work)
-}
-
-// unfenced is Fenced for tests: a transaction in any database, or a nil *sql.Tx if db is nil.
-func unfenced(ctx context.Context, handle Handle, db Database, work func(*sql.Tx) error) error {
-	if _, err := handle.Generation(); err != nil {
-		return err
+	committable := func(tx *sql.Tx) error {
+		if err := work(tx); err != nil {
+			return err
+		}
+		return checkCommittable(ctx, tx)
 	}
-	if pool, isPool := db.(*sql.DB); db == nil || (isPool && pool == nil) {
-		return work(nil)
+	if w.fence == nil {
+		return w.unfenced(ctx, db, committable)
 	}
-	return transact(ctx, handle, db, nil, work)
+	return w.fence.run(ctx, w.handle, db, committable)
 }
 
 func (f *fence) run(ctx context.Context, handle Handle, db Database, work func(*sql.Tx) error) error {
 	if err := checkDatabase(ctx, db); err != nil {
 		return blameLoss(handle, err)
 	}
+	begin := func() error { return f.beginTerm(ctx, handle, db) }
+	return f.inTerm(begin, func(passed *bool) error {
+		return transact(ctx, handle, db, nil, func(tx *sql.Tx) error {
+			if err := f.call(ctx, handle, tx, f.pass); err != nil {
+				return err
+			}
+			*passed = true
+			return work(tx)
+		})
+	})
+}
+
+// inTerm calls write once the term has begun. write sets passed before it calls the program's
+// work, which is never repeated.
+func (f *fence) inTerm(begin func() error, write func(passed *bool) error) error {
 	if !f.begun.Load() {
-		if err := f.beginTerm(ctx, handle, db); err != nil {
+		if err := begin(); err != nil {
 			return err
 		}
 	}
-	called := false
-	pass := func(tx *sql.Tx) error {
-		if err := f.call(ctx, handle, tx, f.pass); err != nil {
-			return err
-		}
-		called = true
-		if err := work(tx); err != nil {
-			return err
-		}
-		return checkCommittable(ctx, tx)
-	}
-	err := transact(ctx, handle, db, nil, pass)
-	if called || sqlState(err) != termNotBegun {
+	passed := false
+	if err := write(&passed); passed || sqlState(err) != termNotBegun {
 		return err
 	}
 	// The term began in another database.
-	if err := f.beginTerm(ctx, handle, db); err != nil {
+	f.begun.Store(false)
+	if err := begin(); err != nil {
 		return err
 	}
-	return transact(ctx, handle, db, nil, pass)
+	return write(&passed)
 }
 
+// At a stricter default level, one of two concurrent first calls would fail with 40001.
+var beginOptions = sql.TxOptions{Isolation: sql.LevelReadCommitted}
+
+// The wait for a frozen holder takes more than a second.
+const noStatementTimeout = "SET LOCAL statement_timeout = 0"
+
 func (f *fence) beginTerm(ctx context.Context, handle Handle, db Database) error {
-	// At a stricter default level, one of two concurrent first calls would fail with 40001.
-	options := &sql.TxOptions{Isolation: sql.LevelReadCommitted}
-	err := transact(ctx, handle, db, options, func(tx *sql.Tx) error {
-		// The wait for a frozen holder takes more than a second.
-		if _, err := tx.ExecContext(ctx, "SET LOCAL statement_timeout = 0"); err != nil {
-			return blameDatabaseKind(ctx, tx, err)
+	err := transact(ctx, handle, db, new(beginOptions), func(tx *sql.Tx) error {
+		if err := executorOf(ctx, tx).run(noStatementTimeout); err != nil {
+			return err
 		}
 		return f.call(ctx, handle, tx, f.begin)
 	})
@@ -146,6 +163,11 @@ func (f *fence) call(ctx context.Context, handle Handle, tx *sql.Tx, statement s
 		return err
 	}
 	_, err = tx.ExecContext(ctx, statement, append(slices.Clone(f.names), generation, handle.Holder())...)
+	return f.blameSetup(executorOf(ctx, tx).blameDatabaseKind(err))
+}
+
+// blameSetup explains the error, if any, of a call of the fence's functions.
+func (f *fence) blameSetup(err error) error {
 	switch sqlState(err) {
 	case nothingGuarded, guardLost, undefinedSchema, undefinedFunction:
 		flags := f.flag
@@ -155,7 +177,7 @@ func (f *fence) call(ctx context.Context, handle Handle, tx *sql.Tx, statement s
 		why := "this database lacks the fence; run `tenure fence postgres " + flags + " | psql -v ON_ERROR_STOP=1`"
 		return fmt.Errorf("%w: %w", &SetupError{why}, err)
 	}
-	return blameDatabaseKind(ctx, tx, err)
+	return err
 }
 
 // transact runs body in a transaction, and turns the errors that a loss causes into ErrNotHeld.
@@ -174,6 +196,11 @@ func transact(
 		// A successor may have terminated the session, or the loss has cancelled a context.
 		err = blameLoss(handle, err)
 	}
+	return blameFence(err)
+}
+
+// blameFence adds ErrNotHeld to the fence's refusal.
+func blameFence(err error) error {
 	if sqlState(err) == staleGeneration && !errors.Is(err, ErrNotHeld) {
 		// EachTerm ignores ErrNotHeld, and the sidecar may see no loss.
 		log.Printf("tenure: the fence refused the transaction: %v", err)
@@ -184,7 +211,7 @@ func transact(
 
 // blameLoss adds ErrNotHeld to err if the handle is no longer held.
 func blameLoss(handle Handle, err error) error {
-	if setup := new(SetupError); errors.As(err, &setup) || errors.Is(err, ErrNotHeld) {
+	if _, setup := errors.AsType[*SetupError](err); setup || errors.Is(err, ErrNotHeld) {
 		return err
 	}
 	if _, lost := handle.Generation(); lost != nil {

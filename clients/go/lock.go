@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"sync"
 	"time"
+	"unicode/utf8"
 )
 
 const (
-	longestKey = 512 // bytes
-	keyRemedy  = "allow a longer timeout; `tenure locks` shows the holder"
+	longestKey  = 512 // bytes
+	longestHold = 366 * day
+	keyRemedy   = "allow a longer timeout; `tenure locks` shows the holder"
 )
 
 // BusyError says that somebody else has the key of a lock or run. It matches ErrNotHeld; any other
@@ -65,7 +67,7 @@ func HoldAtLeast(duration time.Duration) LockOption {
 }
 
 func checkKey(key string) error {
-	if key == "" || len(key) > longestKey {
+	if key == "" || len(key) > longestKey || !utf8.ValidString(key) {
 		return &SetupError{fmt.Sprintf("the key must be 1 to %d bytes of UTF-8", longestKey)}
 	}
 	return nil
@@ -90,8 +92,8 @@ func (c Control) Lock(ctx context.Context, key string, options ...LockOption) (*
 		}
 		option(&chosen)
 	}
-	if chosen.holdAtLeast < 0 {
-		return nil, &SetupError{"HoldAtLeast must not be negative"}
+	if chosen.holdAtLeast < 0 || chosen.holdAtLeast > longestHold {
+		return nil, &SetupError{"HoldAtLeast must not be negative, or more than 366 days"}
 	}
 	granted, claim, err := c.acquire(ctx, demand{
 		kind: lockKind, route: "/v1/lock", key: key, hold: chosen.holdAtLeast, remedy: keyRemedy,

@@ -51,7 +51,7 @@ func main() {
   fake := func() *tenure.FakeRun { return tenure.NewFakeRun(time.Now()) }
   lost := fake()
   lost.Lose()
-  fmt.Println(fake().Fire(job(db, "SELECT 1")).Status, fake().Fire(job(nil, "")).Status,
+  fmt.Println(fake().Fire(job(db, "SELECT 1")).Status, fake().Fire(job(db, "SELECT 1 / 0")).Status,
     lost.Fire(job(db, "SELECT 1")).Status)
   tenure.Schedule(context.Background(), "bill", "@every 1s", job(db, "SQL"))
 }

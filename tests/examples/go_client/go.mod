@@ -6,6 +6,7 @@ require (
 	github.com/go-sql-driver/mysql v1.11.0
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/lib/pq v1.12.3
+	github.com/mattn/go-sqlite3 v1.14.58
 	tenure.dev/tenure v0.0.0
 )
 
