@@ -13,7 +13,10 @@ const (
 	termNotBegun      = "FE003"
 	nothingGuarded    = "FE005"
 	guardLost         = "FE006"
+	invalidText       = "22P02"
+	noTransaction     = "25P01"
 	failedTransaction = "25P02"
+	unknownSavepoint  = "3B001"
 	undefinedSchema   = "3F000"
 	undefinedFunction = "42883"
 )

@@ -15,14 +15,16 @@ import (
 type fence struct {
 	begin, pass string // statements that take the names, the generation and the holder
 	names       []any
+	name        string // an SQL expression for the name of the term, for FencedWith
 	flag        string // installs the fence for this term
 	begun       atomic.Bool
+	beginning   atomic.Pointer[chan struct{}] // closed when the one begin step of FencedWith ends
 }
 
 func leaseFence(lease string) *fence {
 	return &fence{
 		begin: "SELECT tenure.begin_term($1, $2, $3)", pass: "SELECT tenure.pass($1, $2, $3)",
-		names: []any{lease}, flag: "--lease " + lease,
+		names: []any{lease}, name: sqlText(lease), flag: "--lease " + lease,
 	}
 }
 
@@ -30,6 +32,7 @@ func lockFence(group, key string) *fence {
 	return &fence{
 		begin: "SELECT tenure.begin_lock($1, $2, $3, $4)", pass: "SELECT tenure.pass_lock($1, $2, $3, $4)",
 		names: []any{group, key}, flag: "--group " + group,
+		name: fmt.Sprintf("tenure.lock_name(%s, %s)", sqlText(group), sqlBytes(key)),
 	}
 }
 
@@ -38,7 +41,16 @@ func shardFence(group string, number, count int) *fence {
 		begin: "SELECT tenure.begin_shard($1, $2, $3, $4, $5)",
 		pass:  "SELECT tenure.pass_shard($1, $2, $3, $4, $5)",
 		names: []any{group, number, count}, flag: "--group " + group,
+		name: fmt.Sprintf("tenure.shard_name(%s, %d, %d)", sqlText(group), number, count),
 	}
+}
+
+// sqlBytes is a literal in which no ORM finds a quote or a placeholder.
+func sqlBytes(text string) string { return fmt.Sprintf("decode('%x','hex')", text) }
+
+// The collation of convert_from would keep the fence's functions from using their index.
+func sqlText(text string) string {
+	return "convert_from(" + sqlBytes(text) + `,'UTF8') COLLATE "default"`
 }
 
 // group is the group that granted a lock or a worker.
@@ -88,6 +100,9 @@ func (t *Term) writer(handle Handle) writer {
 func (w writer) fenced(ctx context.Context, db Database, work func(*sql.Tx) error) error {
 	if work == nil {
 		return errNilWork
+	}
+	if call, isORM := db.(ormTransaction); isORM {
+		return call.writeAs(ctx, w)
 	}
 	committable := func(tx *sql.Tx) error {
 		if err := work(tx); err != nil {

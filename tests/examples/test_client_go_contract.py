@@ -42,7 +42,12 @@ def suite(request, program, postgres_port, tmp_path):  # noqa: F811
 
 @pytest.mark.ci
 def test_the_fake_and_a_real_sidecar_behave_alike(suite):
-    suite("-test.skip=^TestFake|MariaDB")
+    suite("-test.skip=^TestFake|^TestReal|MariaDB")
+
+
+@pytest.mark.parametrize("suite", ["real"], indirect=True)
+def test_what_only_a_real_fence_has(suite):
+    suite("-test.run=^TestReal")
 
 
 def test_both_refuse_mariadb(suite):

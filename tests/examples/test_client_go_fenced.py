@@ -1,5 +1,6 @@
-"""clients/go: Fenced, with lib/pq and pgx on a real PostgreSQL."""
+"""clients/go: Fenced with lib/pq and pgx, and FencedWith with GORM, on a real PostgreSQL."""
 
+import contextlib
 import json
 import signal
 from collections.abc import Callable, Iterator
@@ -29,6 +30,7 @@ KINDS = {
     "shard": (GROUP, "shop:shard:0-of-1"),
 }  # fmt: skip
 WRITE = "INSERT INTO note VALUES ('written')"
+DRIVERS = "postgres", "pgx"
 
 
 class Database:
@@ -110,7 +112,7 @@ def first(member: Any) -> Any:
     return member("one", "--absent-lease", "take")
 
 
-@pytest.fixture(params=["postgres", "pgx"])
+@pytest.fixture(params=[*DRIVERS, "gorm"])
 def hold(
     request: Any, program: str, first: Any, database: Database, tmp_path: Path, started: list[Any]
 ) -> Hold:
@@ -183,6 +185,28 @@ def test_a_replaced_holder_commits_nothing(
     assert database.notes() == ["new"]
 
 
+@pytest.mark.ci
+@pytest.mark.parametrize("hold", ["gorm"], indirect=True)
+@pytest.mark.parametrize(
+    ("kind", "steps"),
+    [("term", ["wait", WRITE]), ("lock", [WRITE, "wait"])],
+    ids=["before", "after"],
+)
+def test_a_pod_that_freezes_before_or_after_its_write_commits_nothing(
+    kind: str, steps: list[str], hold: Hold, first: Any, member: Any, database: Database
+) -> None:
+    database.fence(KINDS[kind][0])
+    stale = hold(kind)
+    stale.pause_in(*steps)
+    stale.signal(signal.SIGSTOP)
+    first.freeze()
+    assert hold(kind, member("two")).fenced("INSERT INTO note VALUES ('new')") == COMMITTED
+    stale.signal(signal.SIGCONT)
+    first.thaw()
+    assert stale.resume()[0] == "not held"
+    assert database.notes() == ["new"]
+
+
 def test_without_the_fence_a_replaced_holder_overwrites(
     hold: Hold, successor: Any, database: Database
 ) -> None:
@@ -204,11 +228,9 @@ def test_a_failure_rolls_back_and_keeps_its_error(hold: Hold, database: Database
         raises("FE001"): ("not held", "FE001"),
         raises("FE003"): ("other", "FE003"),
         "SELECT no_such_function()": ("other", "42883"),
-        "ignore SELECT 1 / 0": ("other", "25P02"),
     }.items():
         assert holder.fenced(WRITE, step) == outcome, step
         assert (holder.last["calls"], holder.last["in_use"]) == (1, 0), step
-    assert "return that error" in holder.last["message"]
     # A broken session is no loss while the lease is held.
     assert holder.fenced(WRITE, "SELECT pg_terminate_backend(pg_backend_pid())")[0] == "other"
     assert database.notes() == []
@@ -226,14 +248,18 @@ def test_a_failed_commit_is_a_loss_only_if_the_fence_refused_it(
     statement: str, kind: str, hold: Hold, successor: Any, database: Database
 ) -> None:
     database.fence().run(
-        f"CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {statement}; END $$;"
+        "CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN "
+        f"PERFORM pg_advisory_xact_lock(1); {statement}; END $$;"
         "CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON note INITIALLY DEFERRED "
         "FOR EACH ROW EXECUTE FUNCTION fail()"
     )
     holder = hold()
-    holder.pause_in(WRITE, "wait")
-    successor()
-    assert holder.resume()[0] == kind
+    with contextlib.closing(psycopg2.connect(database.url)) as delaying:
+        delaying.cursor().execute("SELECT pg_advisory_lock(1)")
+        holder.begin(WRITE)
+        eventually(lambda: database.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
+        successor()
+    assert holder.outcome()[0] == kind
 
 
 def test_the_term_begins_once_in_each_database(hold: Hold, database: Database, server: str) -> None:
@@ -267,11 +293,9 @@ def test_a_missing_fence_is_a_setup_error(hold: Hold, database: Database) -> Non
     assert holder.fenced(WRITE) == ("setup", "FE006")
     database.run("DROP FUNCTION tenure.begin_term")
     assert holder.fenced(WRITE) == ("setup", "42883")
-    for via in ("nil-interface", "nil-pool", "nil-connection", "nil-function"):
-        assert holder.fenced(WRITE, via=via) == ("setup", "")
-        assert "must not be nil" in holder.last["message"]
 
 
+@pytest.mark.parametrize("hold", DRIVERS, indirect=True)
 def test_an_open_transaction_is_refused_and_left_alone(hold: Hold, database: Database) -> None:
     database.fence().run("CREATE TABLE pending (id int)")
     holder = hold()
@@ -289,19 +313,6 @@ def test_an_open_transaction_is_refused_and_left_alone(hold: Hold, database: Dat
     assert "already in a transaction" in holder.hear()
     assert holder.outcome() == COMMITTED
     assert database.notes() == ["written"] * 2
-
-
-@pytest.mark.parametrize("hold", ["mysql"], indirect=True)
-def test_another_kind_of_database_is_a_setup_error(hold: Hold) -> None:
-    store_server.need("mariadb", ["mariadbd"], ["pymysql"], default="mariadb")
-    from tests.harness.mariadb_server import MariadbServer
-
-    with store_server.running(MariadbServer) as mariadb:
-        holder = hold()
-        holder.url = f"root@tcp(127.0.0.1:{mariadb.port})/tenure"
-        for via in ("pool", "connection"):
-            assert holder.fenced("SELECT 1", via=via) == ("setup", "")
-            assert "needs PostgreSQL" in holder.last["message"]
 
 
 def test_the_readmes_job_bills_once_in_each_tick(

@@ -1,7 +1,7 @@
 // Package contract tests that the client behaves alike beside a real sidecar and under its fake.
 //
 // The PG variables name a server. Its database `template` has the table `note`, and for a real
-// sidecar also the fence. The tests named TestFake are about the fake alone.
+// sidecar also the fence. The tests named TestFake and TestReal are for only one of them.
 package contract
 
 import (

@@ -1,6 +1,6 @@
 // Holds one kind of handle, and runs a transaction for each line of JSON on its input.
 //
-//	fenced DRIVER term|run|keyed|lock|shard
+//	fenced postgres|pgx|gorm term|run|keyed|lock|shard
 package main
 
 import (
@@ -15,9 +15,11 @@ import (
 	"strings"
 	"sync"
 
-	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "github.com/lib/pq"
+	"gorm.io/driver/postgres"
+	"gorm.io/gorm"
+	"gorm.io/gorm/logger"
 	"tenure.dev/tenure"
 )
 
@@ -31,7 +33,7 @@ var (
 
 type command struct {
 	Driver, URL   string
-	Via           string   // pool, connection, or nil-...
+	Via           string   // pool or connection
 	Before, After []string // statements on the connection
 	Steps         []string // statements, or the words in step
 	Unfenced      bool
@@ -54,7 +56,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func step(handle tenure.Handle, db tenure.Database, tx *sql.Tx, text string) (err error) {
+func step(handle tenure.Handle, db tenure.Database, run func(string) error, text string) (err error) {
 	switch word, rest, _ := strings.Cut(text, " "); word {
 	case "wait":
 		fmt.Println("waiting")
@@ -72,9 +74,9 @@ func step(handle tenure.Handle, db tenure.Database, tx *sql.Tx, text string) (er
 			err = nil
 		}
 	case "ignore":
-		tx.Exec(rest)
+		run(rest)
 	default:
-		if _, err = tx.Exec(text); err != nil {
+		if err = run(text); err != nil {
 			err = fmt.Errorf("in the function: %w", err)
 		}
 	}
@@ -88,6 +90,19 @@ func unfenced(ctx context.Context, db tenure.Database, work func(*sql.Tx) error)
 		return err
 	}
 	return tx.Commit()
+}
+
+func throughGORM(
+	ctx context.Context, handle tenure.Handle, db tenure.Database, unfenced bool, steps func(func(string) error) error,
+) error {
+	dialect := postgres.New(postgres.Config{Conn: db.(gorm.ConnPool)})
+	orm := must(gorm.Open(dialect, &gorm.Config{Logger: logger.Discard})).WithContext(ctx)
+	exec := func(tx *gorm.DB, statement string) error { return tx.Exec(statement).Error }
+	work := func(tx *gorm.DB) error { return steps(func(text string) error { return exec(tx, text) }) }
+	if unfenced {
+		return orm.Transaction(work)
+	}
+	return tenure.FencedWith(ctx, handle, orm.Transaction, exec, work)
 }
 
 func describe(err error) (got outcome) {
@@ -127,32 +142,31 @@ func call(handle tenure.Handle, db tenure.Database, wanted command) (got outcome
 	if wanted.Unfenced {
 		transact = unfenced
 	}
-	work := func(tx *sql.Tx) error {
+	steps := func(run func(string) error) error {
 		calls++
 		for _, text := range wanted.Steps {
-			if err := step(handle, db, tx, text); err != nil {
+			if err := step(handle, db, run, text); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	if wanted.Via == "nil-function" {
-		work = nil
+	if wanted.Driver == "gorm" {
+		return describe(throughGORM(ctx, handle, db, wanted.Unfenced, steps))
+	}
+	work := func(tx *sql.Tx) error {
+		return steps(func(text string) error {
+			_, err := tx.Exec(text)
+			return err
+		})
 	}
 	return describe(transact(ctx, db, work))
 }
 
 func obey(handle tenure.Handle, wanted command) outcome {
-	pool := must(sql.Open(wanted.Driver, wanted.URL))
+	pool := must(sql.Open(strings.Replace(wanted.Driver, "gorm", "pgx", 1), wanted.URL))
 	defer pool.Close()
-	switch wanted.Via {
-	case "nil-interface":
-		return call(handle, nil, wanted)
-	case "nil-pool":
-		return call(handle, (*sql.DB)(nil), wanted)
-	case "nil-connection":
-		return call(handle, (*sql.Conn)(nil), wanted)
-	case "connection":
+	if wanted.Via == "connection" {
 		connection := must(pool.Conn(background))
 		defer connection.Close()
 		for _, text := range wanted.Before {
@@ -166,13 +180,11 @@ func obey(handle tenure.Handle, wanted command) outcome {
 	}
 	var others sync.WaitGroup
 	for range wanted.Together {
-		others.Add(1)
-		go func() {
-			defer others.Done()
+		others.Go(func() {
 			if got := call(handle, pool, wanted); got.Kind != "committed" {
 				fmt.Println(got)
 			}
-		}()
+		})
 	}
 	got := call(handle, pool, wanted)
 	others.Wait()
