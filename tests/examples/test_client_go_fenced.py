@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from go_programs import build, go, write_application
+from go_programs import PROGRAMS, build, go, write_application
 from tests.harness import store_server
 from tests.harness.client_readme import Page
-from tests.harness.guarded_writers import Writer
+from tests.harness.guarded_writers import CLIENTS, Writer
 from tests.harness.process import run as run_tenure
 from tests.harness.waiting import eventually
 
@@ -335,3 +335,36 @@ def test_the_readmes_job_bills_once_in_each_tick(
     assert [replica.wait() for replica in replicas] == [0, 0]
     ticks = database.run("SELECT customer FROM invoice")
     assert len(set(ticks)) == len(ticks)
+
+
+SAVING = """package main
+import ("context"; "fmt"; "os"; "time"
+  "gorm.io/driver/postgres"; "gorm.io/gorm"; "tenure.dev/tenure")
+type Invoice struct{ Customer string }
+func main() {
+  db, _ := gorm.Open(postgres.Open(os.Args[1]))
+  ctx, stop := context.WithCancel(context.Background())
+  job := func(run tenure.ScheduledRun) error { return save(run, db, &Invoice{run.Holder()}) }
+  fmt.Println(tenure.NewFakeRun(time.Now()).Fire(job).Status)
+  tenure.Schedule(ctx, "bill", "@every 1s", func(run tenure.ScheduledRun) error {
+    defer stop()
+    return job(run)
+  })
+}
+"""
+
+
+def test_the_readmes_orm_function_saves_under_the_fake_and_behind_the_fence(
+    database: Database, first: Any, tmp_path: Path
+) -> None:
+    database.run("CREATE TABLE invoices (customer text)")
+    database.run(run_tenure("fence", "postgres", *GROUP).stdout)
+    # The versions of GORM and its drivers are those of the other programs.
+    module = {name: (PROGRAMS / name).read_text() for name in ("go.mod", "go.sum")}
+    module["go.mod"] = module["go.mod"].replace("../../../clients", str(CLIENTS))
+    files = Page("go").files_under("With an ORM") | module | {"main.go": SAVING}
+    folder = write_application(tmp_path, files)
+    said = go("run", ".", database.url, folder=folder, TENURE_CONTROL_SOCKET=first.control_socket)
+    assert said.startswith("succeeded\n")
+    begun = database.run("SELECT holder FROM tenure.lock WHERE name = 'shop:lock:bill'")
+    assert database.run("SELECT customer FROM invoices") == ["test", *begun]
