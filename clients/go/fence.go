@@ -45,7 +45,7 @@ func shardFence(group string, number, count int) *fence {
 	}
 }
 
-// sqlBytes is a literal in which no ORM finds a quote or a placeholder.
+// sqlBytes is a literal in which no ORM finds a quote or a parameter.
 func sqlBytes(text string) string { return fmt.Sprintf("decode('%x','hex')", text) }
 
 // The collation of convert_from would keep the fence's functions from using their index.

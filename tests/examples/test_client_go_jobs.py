@@ -33,13 +33,13 @@ def replica(program: str, tmp_path: Path, started: list[Any]) -> Start:
 
 
 @pytest.mark.ci
-def test_tick_ids_and_wrong_declarations(tmp_path: Path) -> None:
+def test_tick_ids_wrong_declarations_and_the_limit_of_terms(tmp_path: Path) -> None:
     copy = shutil.copytree(CLIENTS / "go", tmp_path / "client")
     shutil.copy(PROGRAMS / "job_test.go.txt", copy / "job_test.go")
     shutil.copy(PROGRAMS.parent / "ticks.json", copy)
     # The process's own zone must have no effect.
     said = go("test", "-vet=off", "-v", ".", folder=copy, TZ="Pacific/Auckland")
-    assert said.count("--- PASS") == 4, said
+    assert said.count("--- PASS") == 5, said
 
 
 def test_a_replica_takes_over_a_failed_tick_and_then_all_skip_it(
