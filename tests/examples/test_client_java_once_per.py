@@ -89,7 +89,6 @@ def test_a_job_warns_once_of_a_tick_that_was_used_up(
         job.tell(f"tick {JOB}")
         job.hear_until("false")
         assert sum(line.endswith("used up this tick") for line in job.heard) == warnings
-    assert all(b"Tenure-Keep: yes" in one for one in false.requests)
 
 
 def request(false: Any, program: Writer, command: str) -> dict[str, str]:

@@ -12,11 +12,11 @@ import java.util.function.LongSupplier;
 final class Grant {
   /** How a grant is followed. A run is like its term or lock, and a shard like a lock. */
   enum Kind {
-    TERM(64, "/v1/grant"),
+    TERM(1024, "/v1/grant"),
     LOCK(1024, "/v1/grant"),
     WORKER(64, "/v1/shards");
 
-    /** Waiting or open on one socket; the sidecar refuses more. */
+    /** Waiting or open on one socket, which limits the connections of this process. */
     final int most;
 
     private final String route;
@@ -91,8 +91,7 @@ final class Grant {
   Claim query() {
     return SharedQuery.ask(
         List.of(sidecar.address, id),
-        () -> Sidecar.patiently(() -> send(question(), Sidecar.ANSWER_WITHIN_MS).claim),
-        Long.MAX_VALUE);
+        () -> Sidecar.patiently(() -> send(question(), Sidecar.ANSWER_WITHIN_MS).claim));
   }
 
   private String question() {

@@ -58,12 +58,8 @@ final class GrantRequest {
     return new GrantRequest(sidecar, subject, target, lapse, true);
   }
 
-  private String headers(Grant.Kind kind) {
-    if (lapse == Lapse.YES) {
-      return "Tenure-Lapse: yes\r\n";
-    }
-    String keep = kind == Grant.Kind.TERM ? "" : "Tenure-Keep: yes\r\n";
-    return "Tenure-Lapse: unconfirmed\r\n" + keep;
+  private String headers() {
+    return "Tenure-Lapse: " + (lapse == Lapse.YES ? "yes" : "unconfirmed") + "\r\n";
   }
 
   /** Takes names and values in turn, and leaves out empty values. */
@@ -113,7 +109,7 @@ final class GrantRequest {
   }
 
   /** Logs the wait with its cause, until the result is cancelled. */
-  Future<?> logWait() {
+  private Future<?> logWait() {
     boolean standby = subject.kind() == Grant.Kind.TERM && !isRun; // the usual state of a replica
     return Log.remind(
         standby ? Level.INFO : Level.WARNING,
@@ -143,7 +139,7 @@ final class GrantRequest {
       return new Awaited(null, atLimit(kind), null, false);
     }
     long forever = TenureControl.NO_LIMIT.toMillis();
-    Reply bound = Reply.to(sidecar, "POST " + target, forever, true, headers(kind));
+    Reply bound = Reply.to(sidecar, "POST " + target, forever, true, headers());
     Grant grant = new Grant(sidecar, subject, bound);
     Claim claim = bound.claim;
     Reply.Firing firing = null;
@@ -180,7 +176,7 @@ final class GrantRequest {
             "POST " + target + "&wait=" + wait,
             verdictMs + Sidecar.ANSWER_WITHIN_MS,
             kind != Grant.Kind.TERM,
-            headers(kind));
+            headers());
     Grant grant = new Grant(sidecar, subject, bound);
     Claim claim = bound.claim;
     // Confirms a run, and a grant that a stall has left too little time for its first poll.

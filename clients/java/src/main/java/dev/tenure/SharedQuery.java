@@ -6,8 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
@@ -29,11 +27,9 @@ final class SharedQuery {
   private SharedQuery() {}
 
   /** The answer to a request that starts after this call. An interrupt gives none. */
-  static Claim ask(Object key, Supplier<Claim> request, long withinMs) {
+  static Claim ask(Object key, Supplier<Claim> request) {
     try {
-      return join(key, request).get(withinMs, TimeUnit.MILLISECONDS);
-    } catch (TimeoutException silence) {
-      return Claim.none(Claim.NO_ANSWER);
+      return join(key, request).get();
     } catch (InterruptedException interrupt) {
       Thread.currentThread().interrupt();
       return Claim.none("the thread was interrupted");

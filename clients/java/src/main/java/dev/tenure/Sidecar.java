@@ -110,18 +110,14 @@ final class Sidecar {
   }
 
   Claim ask() {
-    return ask(Long.MAX_VALUE);
-  }
-
-  Claim ask(long withinMs) {
     // A hand-over waits for the validity of the last response, so a caller that
     // asks again anyway requests a short one.
-    return ask(withinMs, "Tenure-Validity-Ms: 10000\r\n");
+    return ask("Tenure-Validity-Ms: 10000\r\n");
   }
 
-  Claim ask(long withinMs, String headers) {
+  Claim ask(String headers) {
     Supplier<Claim> request = () -> patiently(() -> request(headers));
-    return SharedQuery.ask(List.of(key(), headers), request, withinMs);
+    return SharedQuery.ask(List.of(key(), headers), request);
   }
 
   /**

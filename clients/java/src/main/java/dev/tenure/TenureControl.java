@@ -253,7 +253,7 @@ public final class TenureControl {
     String target =
         GrantRequest.target(
             "/v1/lock", "key", Arguments.key(key), "holdAtLeast", atLeast, "holdAtMost", atMost);
-    Retry retry = new Retry(atMost.isEmpty() ? "lock()" : "holdAtMost", "busy", "limit");
+    Retry retry = new Retry("busy", "limit");
     GrantRequest.Result result =
         new GrantRequest(socket.sidecar(), Subject.lock(key), target)
             .acquire(Arguments.timeoutMs(timeout), retry);

@@ -2,8 +2,6 @@ package dev.tenure;
 
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.Future;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Asks one sidecar about one lease. May be shared by threads. */
@@ -13,8 +11,6 @@ public final class TenureReader {
 
   /** The least time between the starts of two terms, so that short work does not spin. */
   private static final long BETWEEN_TERMS_MS = 1000;
-
-  private static final long NO_LIMIT_MS = TenureControl.NO_LIMIT.toMillis();
 
   private final Sidecar real;
 
@@ -34,7 +30,7 @@ public final class TenureReader {
    * @throws SetupException if the sidecar does not have this lease.
    */
   public Term held() throws InterruptedException {
-    return held(NO_LIMIT_MS, Term.Use.HELD, refusal -> {});
+    return held(Term.Use.HELD);
   }
 
   /**
@@ -45,57 +41,37 @@ public final class TenureReader {
    */
   public Term held(Duration timeout) throws InterruptedException, NotHeld {
     long timeoutMs = Arguments.timeoutMs(timeout);
-    Claim[] last = new Claim[1];
-    Term term = held(timeoutMs, Term.Use.HELD, refusal -> last[0] = refusal);
-    if (term == null) {
+    GrantRequest.Result result = acquire(timeoutMs);
+    if (result.grant() == null) {
+      Claim refusal = result.claim();
       String remedy =
-          last[0].status == 409
+          refusal.status == 409
               ? "use a longer timeout, or move the lease with `tenure hand-over`"
               : "check the sidecar's status and log";
-      String cause = Reply.cause(last[0]) + "; " + remedy;
-      throw new NotHeld("not held within " + timeoutMs + " ms: " + cause, last[0].reason);
+      String cause = Reply.cause(refusal) + "; " + remedy;
+      throw new NotHeld("not held within " + timeoutMs + " ms: " + cause, refusal.reason);
     }
-    return term;
+    return new Term(result.grant(), result.claim(), Term.Use.HELD);
   }
 
-  /** Null after the timeout; {@code refusals} then has got the last refusal. */
-  private Term held(long timeoutMs, Term.Use use, Consumer<Claim> refusals)
-      throws InterruptedException {
-    long deadlineMs = Sidecar.msSinceBoot() + timeoutMs;
+  private Term held(Term.Use use) throws InterruptedException {
+    GrantRequest.Result result = acquire(TenureControl.NO_LIMIT.toMillis());
+    return new Term(result.grant(), result.claim(), use);
+  }
+
+  private GrantRequest.Result acquire(long timeoutMs) throws InterruptedException {
     Sidecar sidecar = real.orFake();
     String target = GrantRequest.target("/v1/term", "lease", sidecar.lease);
-    GrantRequest request = new GrantRequest(sidecar, Subject.lease(sidecar.lease), target);
-    GrantRequest.Result result = request.acquire(timeoutMs, TenureReader::mayBeGranted);
-    if (result.grant() != null) {
-      return new Term(result.grant(), result.claim(), use);
-    }
-    if (mayBeGranted(result.claim())) {
-      refusals.accept(result.claim());
-      return null;
-    }
-    // A sidecar at its limit still reports its status.
-    Claim[] held = new Claim[1];
-    Future<?> reminder = request.logWait();
-    try {
-      follow(
-          deadlineMs,
-          claim -> {
-            if (claim.status == 400 || claim.status == 404) {
-              throw new SetupException(claim.why);
-            }
-            refusals.accept(claim);
-            held[0] = claim.msLeft() > 0 ? claim : null;
-            return held[0] == null;
-          });
-    } finally {
-      reminder.cancel(false);
-    }
-    return held[0] == null ? null : new Term(sidecar, held[0]);
+    return new GrantRequest(sidecar, Subject.lease(sidecar.lease), target)
+        .acquire(timeoutMs, TenureReader::mayBeGranted);
   }
 
+  /** It throws if waiting cannot help. */
   private static boolean mayBeGranted(Claim refusal) {
-    return refusal.status == 0
-        || (refusal.isTemporary() && !refusal.reason.isEmpty() && !refusal.reason.equals("limit"));
+    if (refusal.status == 400 || refusal.status == 404) {
+      throw new SetupException(refusal.why);
+    }
+    return true;
   }
 
   /**
@@ -110,7 +86,7 @@ public final class TenureReader {
     Objects.requireNonNull(work, "work");
     while (true) {
       long next;
-      try (Term term = held(NO_LIMIT_MS, Term.Use.LOOP, refusal -> {})) {
+      try (Term term = held(Term.Use.LOOP)) {
         next = Sidecar.msSinceBoot() + BETWEEN_TERMS_MS;
         run(work, term);
         if (Thread.currentThread().isInterrupted()) {
@@ -142,7 +118,7 @@ public final class TenureReader {
 
   /** The claim of this moment, within a second, or two beside other calls. */
   public Claim ask() {
-    return real.orFake().ask(Long.MAX_VALUE, "");
+    return real.orFake().ask("");
   }
 
   private Claim askAgain() {
@@ -154,17 +130,9 @@ public final class TenureReader {
    * false.
    */
   public void watch(Predicate<Claim> give) throws InterruptedException {
-    follow(Long.MAX_VALUE, give);
-  }
-
-  private void follow(long deadlineMs, Predicate<Claim> give) throws InterruptedException {
     try (Cues cues = new Cues(real.orFake())) {
       for (Claim claim = askAgain(); give.test(claim); claim = askAgain()) {
-        long left = deadlineMs - Sidecar.msSinceBoot();
-        if (left <= 0) {
-          return;
-        }
-        cues.await(Math.min(left, claim.generation == 0 ? UNHEARD_MS : claim.msLeft()));
+        cues.await(claim.generation == 0 ? UNHEARD_MS : claim.msLeft());
       }
     }
   }

@@ -6,7 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * From when this pod was found to hold the lease until it may hold it no more. A term that
@@ -28,42 +27,19 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
   }
 
   static final String LEFT = "this term was left";
-  private static final long ASK_EVERY_MS = 1000;
 
-  private final Supplier<Claim> query;
-  private final Runnable leave;
-  private final Runnable release;
+  private final Grant grant;
   private final CompletableFuture<String> ended = new CompletableFuture<>();
   private final String holder;
   private final String lease;
   private final String runId;
   private final String key;
   private final FencedResource resource;
-  private final String description;
   private final Use use;
   private final Grace grace; // null unless it is a run or a lock
   private Claim claim;
   private boolean endHeard;
   private volatile boolean completed;
-
-  /** Follows the status of a sidecar that gave no grant. */
-  Term(Sidecar sidecar, Claim claim) {
-    Thread follower = new Thread(() -> follow(sidecar), "tenure");
-    this.query = sidecar::ask;
-    this.leave = follower::interrupt;
-    this.release = leave;
-    this.description = Subject.lease(claim.lease).description();
-    this.use = Use.HELD;
-    this.grace = null;
-    this.holder = claim.holder;
-    this.lease = claim.lease;
-    this.runId = "";
-    this.key = "";
-    this.resource = FencedResource.lease(sidecar, lease);
-    this.claim = claim;
-    follower.setDaemon(true);
-    follower.start();
-  }
 
   /** Follows a grant. */
   Term(Grant grant, Claim claim, Use use) {
@@ -82,13 +58,9 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
 
   private Term(
       Grant grant, Claim claim, Use use, String runId, String key, Consumer<Claim> observer) {
-    boolean callerUnlocks = use != Use.HELD && use != Use.LOOP;
-    this.description = grant.description;
+    this.grant = grant;
     this.use = use;
     this.grace = use == Use.RUN || use == Use.LOCK ? grant.grace : null;
-    this.query = grant::query;
-    this.leave = callerUnlocks ? () -> {} : grant::leave;
-    this.release = callerUnlocks ? () -> {} : grant::close;
     this.holder = claim.holder;
     this.lease = claim.lease;
     this.runId = runId;
@@ -116,7 +88,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
   @Override
   public long generation() throws NotHeld {
     if (!ended.isDone()) {
-      Claim now = query.get();
+      Claim now = grant.query();
       hear(now, Runnable::run);
       if (!ended.isDone()) {
         return now.generation();
@@ -200,20 +172,28 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
 
   void close(String reason) {
     ended.complete(reason);
-    leave.run();
+    if (ownsGrant()) {
+      grant.leave();
+    }
   }
 
   /** Like {@link #close()}, but frees the lease for a waiting pod at once. */
   public void release() {
     ended.complete(LEFT);
-    release.run();
+    if (ownsGrant()) {
+      grant.close();
+    }
+  }
+
+  private boolean ownsGrant() {
+    return use == Use.HELD || use == Use.LOOP;
   }
 
   /** Queries once more. Null if the term has lasted until now. An interrupt stays set. */
   String whyEnded() {
     if (!ended.isDone()) {
       boolean interrupted = Thread.interrupted();
-      hear(query.get(), Runnable::run);
+      hear(grant.query(), Runnable::run);
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
@@ -267,26 +247,13 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
       }
       // After the signal, which a slow logger must not delay. A handover is no loss.
       if (first && use != Use.WORKER && !heard.reason.equals("draining")) {
-        Log.warn("lost " + description + ": " + (why.equals(heard.why) ? Reply.cause(heard) : why));
+        String cause = why.equals(heard.why) ? Reply.cause(heard) : why;
+        Log.warn("lost " + grant.description + ": " + cause);
       }
     }
   }
 
   private synchronized long msLeft() {
     return grace == null ? claim.msLeft() : grace.msLeft(claim);
-  }
-
-  private void follow(Sidecar sidecar) {
-    try (Cues cues = new Cues(sidecar)) {
-      while (!ended.isDone()) {
-        cues.await(Math.min(ASK_EVERY_MS, msLeft()));
-        if (!ended.isDone()) {
-          // A frozen sidecar must not delay the end.
-          hear(sidecar.ask(msLeft()), Runnable::run);
-        }
-      }
-    } catch (InterruptedException left) {
-      // By close().
-    }
   }
 }
