@@ -38,6 +38,7 @@ final class Grant {
   private static final long RECORDED_WITHIN_MS = 30_000;
   private static final long UNLOCK_WITHIN_MS = 1000; // a group's wait for a record's deletion
   private static final long POLL_MS_PER_LOCK = 10; // many locks send about 100 queries a second
+  private static final long OVERDUE_AFTER_MS = 2000; // a slow sidecar should get no second poll
 
   /** A term that has ended, is not draining and is not closed. */
   private static final long ABANDONED_AFTER_MS = 600_000;
@@ -50,8 +51,9 @@ final class Grant {
   private final String id;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean unlocking;
-  private volatile Thread follower;
-  private long slowestGapMs = RETRY_AFTER_MS; // an ended lock must not add load; for the follower
+  private volatile Follower follower;
+  private volatile long neededMs; // when it was last valid or draining
+  private volatile long slowestGapMs = RETRY_AFTER_MS; // an ended lock must not add load
 
   /** Takes over a permit of the subject's kind, and the connection of {@code bound}. */
   Grant(Sidecar sidecar, Subject subject, Reply bound) {
@@ -106,35 +108,50 @@ final class Grant {
    * @param mayBeAbandoned nobody may ever close it, so it is closed here long after its end.
    */
   void follow(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
-    follower = SharedQuery.daemon(() -> keepAlive(hear, validMs, mayBeAbandoned));
-    follower.start();
-  }
-
-  private void keepAlive(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
-    long needed = Sidecar.msSinceBoot();
-    if (kind == Kind.LOCK) {
-      awaitPoll(gapMs(validMs.getAsLong()));
-    }
-    while (!unlocking) {
-      long asked = Sidecar.msSinceBoot();
-      Claim claim = poll(validMs.getAsLong());
-      if (unlocking) {
-        return;
-      }
-      if (validMs.getAsLong() > 0 || claim.reason.equals("draining")) {
-        needed = Sidecar.msSinceBoot();
-      }
-      hear.accept(claim);
-      if (mayBeAbandoned && Sidecar.msSinceBoot() - needed > ABANDONED_AFTER_MS) {
-        close();
-      }
-      awaitPoll(asked + gapMs(validMs.getAsLong()) - Sidecar.msSinceBoot());
+    neededMs = Sidecar.msSinceBoot();
+    follower =
+        new Follower(
+            kind == Kind.LOCK ? announce(gapMs(validMs.getAsLong())) : 0,
+            () -> keepAlive(hear, validMs, mayBeAbandoned),
+            () -> allowedMs(validMs.getAsLong()));
+    if (kind == Kind.WORKER) {
+      follower.startPlatform(); // it serves all shards, whose lists must be heard in order
+    } else {
+      follower.startVirtual();
     }
   }
 
-  private void awaitPoll(long ms) {
-    grace.expect(ms);
-    pause(ms);
+  /** Polls once, and returns the pause until the next poll. */
+  private long keepAlive(Consumer<Claim> hear, LongSupplier validMs, boolean mayBeAbandoned) {
+    long asked = Sidecar.msSinceBoot();
+    Claim claim = poll(validMs.getAsLong());
+    if (unlocking) {
+      return 0;
+    }
+    if (validMs.getAsLong() > 0 || claim.reason.equals("draining")) {
+      neededMs = Sidecar.msSinceBoot();
+    }
+    hear.accept(claim);
+    if (mayBeAbandoned && Sidecar.msSinceBoot() - neededMs > ABANDONED_AFTER_MS) {
+      close();
+    }
+    return announce(asked + gapMs(validMs.getAsLong()) - Sidecar.msSinceBoot());
+  }
+
+  private long announce(long pauseMs) {
+    grace.expect(pauseMs);
+    return pauseMs;
+  }
+
+  /** How long a poll may take, so that another one can still keep the term. */
+  private long allowedMs(long validMs) {
+    long lateMs = validMs == 0 ? OVERDUE_AFTER_MS : Math.min(OVERDUE_AFTER_MS, validMs / 4);
+    return waitMs(validMs) + lateMs;
+  }
+
+  /** A waiting query for each lock would double their connections. */
+  private long waitMs(long validMs) {
+    return kind == Kind.LOCK ? 0 : Math.min(POLL_MS, validMs / 2);
   }
 
   /** From the start of one poll to the next. */
@@ -152,8 +169,7 @@ final class Grant {
   }
 
   private Claim poll(long validMs) {
-    // A waiting query for each lock would double their connections.
-    long waitMs = kind == Kind.LOCK ? 0 : Math.min(POLL_MS, validMs / 2);
+    long waitMs = waitMs(validMs);
     long withinMs = waitMs + Sidecar.ANSWER_WITHIN_MS;
     if (validMs > 0) {
       withinMs = Math.min(withinMs, validMs); // a frozen sidecar must not delay the end
@@ -279,7 +295,7 @@ final class Grant {
   private void unfollow() {
     unlocking = true;
     if (follower != null) {
-      follower.interrupt();
+      follower.stop();
     }
   }
 
@@ -291,7 +307,7 @@ final class Grant {
 
   private static void pause(long ms) {
     try {
-      Thread.sleep(Math.max(0, ms));
+      Thread.sleep(ms);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }

@@ -2,7 +2,7 @@ package dev.tenure;
 
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
@@ -10,7 +10,7 @@ import java.util.function.LongFunction;
 final class Log {
   static final long FIRST_REMINDER_S = 10;
   private static final long NEXT_REMINDER_S = 60;
-  private static final ScheduledThreadPoolExecutor TIMER = timer();
+  private static final ScheduledExecutorService TIMER = Threads.timer();
 
   private Log() {}
 
@@ -49,13 +49,5 @@ final class Log {
 
   private static void write(Level level, String message, Throwable cause) {
     System.getLogger("dev.tenure").log(level, message, cause);
-  }
-
-  private static ScheduledThreadPoolExecutor timer() {
-    var timer = new ScheduledThreadPoolExecutor(1, SharedQuery::daemon);
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setKeepAliveTime(1, TimeUnit.MINUTES);
-    timer.allowCoreThreadTimeOut(true);
-    return timer;
   }
 }

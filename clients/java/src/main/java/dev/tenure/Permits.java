@@ -1,11 +1,11 @@
 package dev.tenure;
 
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Limits the lasting connections of this process, for each key. */
 final class Permits {
-  private static final Map<Object, Integer> TAKEN = new HashMap<>();
+  private static final Map<Object, Integer> TAKEN = new ConcurrentHashMap<>();
 
   private Permits() {}
 
@@ -17,7 +17,8 @@ final class Permits {
     return true;
   }
 
-  static synchronized int taken(Object key) {
+  /** It takes no lock, for which a platform thread could queue behind a starved virtual one. */
+  static int taken(Object key) {
     return TAKEN.getOrDefault(key, 0);
   }
 

@@ -101,7 +101,7 @@ public final class Shard implements ShardHandle {
     // The program's callbacks get their own thread, so that the shards stay alive meanwhile.
     return isStopping()
         ? stopReason.copy()
-        : stopReason.thenApplyAsync(why -> why, task -> SharedQuery.daemon(task).start());
+        : stopReason.thenApplyAsync(why -> why, task -> Threads.daemon(task).start());
   }
 
   /** Waits until the work must stop, for that long at most. Returns whether it must. */

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * sends it, so that an interrupted caller does not fail the others.
  */
 final class SharedQuery {
-  private static final Executor SENDERS = Executors.newCachedThreadPool(SharedQuery::daemon);
+  private static final Executor SENDERS = Executors.newCachedThreadPool(Threads::daemon);
 
   /**
    * A key is present while a request is open. Its value is the request that follows, or null if
@@ -60,9 +60,5 @@ final class SharedQuery {
       NEXT.remove(key);
     }
     return next;
-  }
-
-  static Thread daemon(Runnable task) {
-    return Thread.ofPlatform().name("tenure-query").daemon().unstarted(task);
   }
 }

@@ -71,7 +71,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
             : FencedResource.lock(grant.sidecar, claim, key);
     this.claim = claim;
     // The program's callbacks get their own thread, so that the grant stays alive meanwhile.
-    Executor callbacks = task -> SharedQuery.daemon(task).start();
+    Executor callbacks = task -> Threads.daemon(task).start();
     grant.follow(
         heard -> {
           hear(heard, callbacks, true);
