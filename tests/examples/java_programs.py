@@ -3,6 +3,7 @@
 import os
 from pathlib import Path
 
+from tests.harness.client_readme import Page
 from tests.harness.guarded_writers import CLIENTS, JAVAC, QUICK_START, call, need
 
 PROGRAMS = Path(__file__).resolve().parent / "java"
@@ -24,10 +25,10 @@ def maven_environment(folder: Path) -> dict[str, str]:
     return {"MAVEN_OPTS": " ".join((f"-Dmaven.repo.local={repository}", *QUICK_START))}
 
 
-def libraries(folder: Path) -> str:
-    """The class path of the dependencies in java/pom.xml."""
+def libraries(folder: Path, project: Path = PROGRAMS) -> str:
+    """The class path of the dependencies in the project's pom.xml."""
     call(
-        "mvn", "-q", "-B", "-f", PROGRAMS / "pom.xml",
+        "mvn", "-q", "-B", "-f", project / "pom.xml",
         "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath",
         f"-Dmdep.outputFile={folder / 'class-path'}",
         folder=folder, environment=maven_environment(folder), seconds=BUILDING,
@@ -45,3 +46,11 @@ def compiled(folder: Path, *programs: Path, jars: str = "") -> str:
         folder=folder, seconds=BUILDING,
     )  # fmt: skip
     return class_path
+
+
+def jpa_application(folder: Path, *programs: Path) -> str:
+    """The class path of java/jpa, with the README's part of it and the programs."""
+    for name, code in Page("java").files_under("With Spring and JPA").items():
+        (folder / name).write_text(code, encoding="utf-8")
+    sources = *folder.glob("*.java"), *PROGRAMS.glob("jpa/*.java"), *programs
+    return compiled(folder, *sources, jars=libraries(folder, PROGRAMS / "jpa"))

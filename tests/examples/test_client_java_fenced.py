@@ -1,4 +1,7 @@
-"""clients/java: fenced() on PostgreSQL with a real sidecar."""
+"""clients/java: fenced() and fencedWith() on PostgreSQL with a real sidecar.
+
+test_client_java_contract.py has the behaviours that a fake sidecar shares.
+"""
 
 import contextlib
 from collections.abc import Iterator
@@ -109,9 +112,17 @@ def program(class_path: str, holder: Any, tmp_path: Path, started: list[Any]) ->
     return made
 
 
+@pytest.fixture(params=["connect", "orm"])
+def connect(request: pytest.FixtureRequest) -> str:
+    """The command that connects. After `orm`, the program calls fencedWith."""
+    return str(request.param)
+
+
 @pytest.mark.ci
-def test_each_handle_writes_until_a_successor_begins(database: Database, program: Program) -> None:
-    program.do(f"connect {database.jdbc}")
+def test_each_handle_writes_until_a_successor_begins(
+    database: Database, program: Program, connect: str
+) -> None:
+    program.do(f"{connect} {database.jdbc}")
     assert " FE002 " in program.ask(f"sql {insert('unfenced')}")
     for take, name in HANDLES.items():
         program.do(take, f"fenced {insert('current')}")
@@ -150,48 +161,20 @@ def test_without_the_fence_a_replaced_holder_commits(
     assert database.customers() == ["stale", "successor"]
 
 
-@pytest.mark.parametrize("how", ["connect", "pool"])
-def test_only_a_block_that_succeeds_is_committed_and_settings_stay(
-    database: Database, program: Program, how: str
-) -> None:
-    program.do(f"{how} {database.jdbc}", "term", "sql SET statement_timeout = '5min'")
-    raised = "DO $$ BEGIN RAISE SQLSTATE '{}'; END $$".format
-    for autocommit in ("true", "false"):
-        program.do(f"autocommit {autocommit}")
-        for command, error in {
-            f"throw {insert('lost')}": "IOException - the block failed",
-            f"ignore {insert('lost')}": "SQLException 25P02 nothing was committed",
-            f"rollback {insert('lost')}": "IllegalStateException - the block ended",
-            f"nest {insert('lost')}": "IllegalArgumentException - the connection is already in",
-            f"fenced {insert('lost')}; {raised('40001')}": "PSQLException 40001",
-            "fenced SELECT missing_function()": "PSQLException 42883",
-            f"fenced {raised('FE003')}": "PSQLException FE003",
-            f"fenced {raised('FE001')}": "NotHeld FE001",
-            f"template {raised('FE001')}": "NotHeld FE001",
-        }.items():
-            assert program.ask(command).startswith(error)
-        program.do(f"savepoint {insert('kept')}", f"template {insert('kept')}")
-        assert program.ask("value SHOW statement_timeout") == "5min"
-        assert program.ask("state").startswith(f"autocommit={autocommit}")
-    assert program.ask("state").endswith("blocks=22")
-    assert database.customers() == ["kept"] * 4
-    program.do("close")
-    assert program.ask(f"fenced {insert('lost')}").startswith("NotHeld - this term was left")
-
-
 def test_a_failed_commit_keeps_the_drivers_error_unless_it_is_stale(
-    database: Database, program: Program, holder: Any
+    database: Database, program: Program, holder: Any, connect: str
 ) -> None:
     database.query("""
         CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$
         BEGIN RAISE USING ERRCODE = NEW.customer; END $$;
         CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON invoice INITIALLY DEFERRED
         FOR EACH ROW EXECUTE FUNCTION fail()""")
-    program.do(f"connect {database.jdbc}", "lock export")
+    program.do(f"{connect} {database.jdbc}", "lock export")
     assert program.ask(f"fenced {insert('FE001')}").startswith("NotHeld FE001")
     assert program.ask(f"pause {insert('57P01')}") == "paused"
     holder.kill()
-    assert program.ask("resume").startswith("PSQLException 57P01")
+    error, state, *_ = program.ask("resume").split()
+    assert error != "NotHeld" and state == "57P01"
 
 
 def test_a_terminated_session_of_the_current_holder_is_no_loss(
@@ -203,7 +186,7 @@ def test_a_terminated_session_of_the_current_holder_is_no_loss(
 
 
 def test_the_term_begins_in_each_database_and_outlasts_a_statement_timeout(
-    server: Any, database: Database, program: Program
+    server: Any, database: Database, program: Program, connect: str
 ) -> None:
     program.do("term")
     for each in (database, Database(server, "archive")):
@@ -212,15 +195,17 @@ def test_the_term_begins_in_each_database_and_outlasts_a_statement_timeout(
             BEGIN ASSERT current_setting('statement_timeout') = '0'; RETURN NEW; END $$;
             CREATE TRIGGER no_timeout BEFORE UPDATE ON tenure.lease
             FOR EACH ROW EXECUTE FUNCTION public.require_no_timeout()""")
-        program.do(f"connect {each.jdbc}", "sql SET statement_timeout = '5min'")
+        program.do(f"{connect} {each.jdbc}", "sql SET statement_timeout = '5min'")
         assert program.ask(f"throw {insert('lost')}").startswith("IOException")
         assert each.query("SELECT generation > 0 FROM tenure.lease WHERE name = 'job'") == [True]
     assert program.ask("state").endswith("blocks=2")
 
 
-def test_a_missing_fence_names_the_command_that_installs_it(server: Any, program: Program) -> None:
+def test_a_missing_fence_names_the_command_that_installs_it(
+    server: Any, program: Program, connect: str
+) -> None:
     database = Database(server, "billing", guarded=False)
-    program.do(f"connect {database.jdbc}")
+    program.do(f"{connect} {database.jdbc}")
 
     def check(state: str, flag: str) -> None:
         error = program.ask(f"fenced {insert('lost')}")
@@ -247,7 +232,6 @@ def test_a_wrong_connection_is_refused_and_its_pending_work_stays(
     database.query("CREATE TABLE note (id int)")
     write = "sql INSERT INTO note VALUES (1)"
     program.do("term")
-    assert program.ask("fenced SELECT 1") == "NullPointerException - connection"
     program.do("connect jdbc:h2:mem:")
     assert "needs a connection to PostgreSQL, not to H2" in program.ask("fenced SELECT 1")
     for how in ("connect", "pool"):
@@ -261,11 +245,22 @@ def test_a_wrong_connection_is_refused_and_its_pending_work_stays(
     assert program.ask("state").endswith("blocks=0")
 
 
-def test_springs_transaction_is_refused_even_before_its_first_statement(
+def test_an_orms_outer_transaction_is_noticed_without_spring(
     database: Database, program: Program
 ) -> None:
+    program.do(f"orm {database.jdbc}", "term")
+    error = program.ask(f"never-commit {insert('lost')}")
+    assert error.startswith("IllegalArgumentException 22P02")
+    program.do(f"fenced {insert('kept')}")
+    assert database.customers() == ["kept"]
+
+
+@pytest.mark.parametrize("how", ["pool", "orm"])
+def test_springs_transaction_is_refused_even_before_its_first_statement(
+    database: Database, program: Program, how: str
+) -> None:
     database.query("CREATE TABLE note (id int)")
-    program.do(f"pool {database.jdbc}", "term")
+    program.do(f"{how} {database.jdbc}", "term")
     for statement in ("", "INSERT INTO note VALUES (1)"):
         error = program.ask(f"in-spring {statement}")
         assert error.startswith("IllegalArgumentException")

@@ -1,7 +1,7 @@
 import com.zaxxer.hikari.HikariDataSource;
 import dev.tenure.Handle;
 import dev.tenure.RunOptions;
-import dev.tenure.SqlWork;
+import dev.tenure.SqlFunction;
 import dev.tenure.Tenure;
 import java.io.IOException;
 import java.sql.Connection;
@@ -12,11 +12,13 @@ import java.time.ZoneOffset;
 import java.util.Scanner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Runs a command for each input line. It prints the result, or the exception's class, the first
@@ -24,7 +26,8 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
  */
 public class Transactions {
   private static final Scanner INPUT = new Scanner(System.in, "UTF-8");
-  private static HikariDataSource pool;
+  private static DataSource source;
+  private static boolean hasOrm;
   private static Connection connection;
   private static Handle handle;
   private static int blocks;
@@ -52,10 +55,16 @@ public class Transactions {
   private static Object call(String command, String text) throws Exception {
     switch (command) {
       case "connect" -> connection = DriverManager.getConnection(text);
+      case "orm" -> {
+        connection = DriverManager.getConnection(text);
+        source = new SingleConnectionDataSource(connection, true);
+        hasOrm = true;
+      }
       case "pool" -> {
-        pool = new HikariDataSource();
+        var pool = new HikariDataSource();
         pool.setJdbcUrl(text);
         pool.setMaximumPoolSize(2);
+        source = pool;
         connection = pool.getConnection();
       }
       case "autocommit" -> connection.setAutoCommit(Boolean.parseBoolean(text));
@@ -65,68 +74,64 @@ public class Transactions {
         return "autocommit=" + connection.getAutoCommit() + " blocks=" + blocks;
       }
       case "value" -> {
-        return handle.fencedResult(connection, sql -> jdbc(sql).queryForObject(text, String.class));
+        return fenced(connection, sql -> jdbc(sql).queryForObject(text, String.class));
       }
       case "term" -> handle = Tenure.held("job");
       case "lock" -> handle = Tenure.lock(text);
       case "run", "keyed-run", "tick", "shard" -> handle = fromCallback(command, text);
-      case "close" -> ((AutoCloseable) handle).close();
       case "in-spring" -> inSpringTransaction(text);
-      default -> {
-        SqlWork<IOException> block = block(command, text);
-        handle.fenced(connection, sql -> {
-          blocks++;
-          block.run(sql);
-        });
-      }
+      case "never-commit" -> inOneTransaction(text);
+      default -> fenced(connection, sql -> block(command, sql, text));
     }
     return "ok";
   }
 
-  private static SqlWork<IOException> block(String kind, String statement) {
-    return sql -> {
-      if (kind.equals("template")) {
-        jdbc(sql).execute(statement);
-        return;
-      }
-      execute(sql, statement);
-      switch (kind) {
-        case "fenced" -> {}
-        case "throw" -> throw new IOException("the block failed");
-        case "rollback" -> sql.rollback();
-        case "nest" -> handle.fenced(sql, inner -> blocks++);
-        case "ignore" -> ignoreAnError(sql);
-        case "savepoint" -> {
-          var savepoint = sql.setSavepoint();
-          ignoreAnError(sql);
-          sql.rollback(savepoint);
-        }
-        case "pause" -> {
-          System.out.println("paused");
-          INPUT.nextLine();
-        }
-        default -> throw new AssertionError(kind);
-      }
-    };
+  private static <T> T fenced(Connection given, SqlFunction<T, IOException> work) throws Exception {
+    if (!hasOrm) {
+      return handle.fencedResult(given, work);
+    }
+    var transactions = new TransactionTemplate(new DataSourceTransactionManager(source));
+    return handle.fencedWith(
+        inside -> transactions.executeWithoutResult(_ -> inside.run()),
+        new JdbcTemplate(source)::execute,
+        () -> work.apply(given));
   }
 
-  private static void ignoreAnError(Connection sql) {
+  private static Void block(String kind, Connection sql, String statement)
+      throws IOException, SQLException {
+    blocks++;
+    execute(sql, statement);
+    switch (kind) {
+      case "fenced" -> {}
+      case "throw" -> throw new IOException("the block failed");
+      case "pause" -> {
+        System.out.println("paused");
+        INPUT.nextLine();
+      }
+      default -> throw new AssertionError(kind);
+    }
+    return null;
+  }
+
+  /** As an ORM whose transactions join an outer one. */
+  private static void inOneTransaction(String statement) throws Exception {
+    execute(connection, "BEGIN");
     try {
-      execute(sql, "SELECT 1 / 0");
-    } catch (SQLException ignored) {
-      // PostgreSQL has aborted the transaction.
+      handle.fencedWith(Runnable::run, jdbc(connection)::execute, () -> execute(connection, statement));
+    } finally {
+      execute(connection, "ROLLBACK");
     }
   }
 
   /** The transaction that @Transactional opens, with an optional first statement. */
   private static void inSpringTransaction(String statement) throws Exception {
-    var manager = new DataSourceTransactionManager(pool);
+    var manager = new DataSourceTransactionManager(source);
     var transaction = manager.getTransaction(new DefaultTransactionDefinition());
     try {
       if (!statement.isEmpty()) {
-        new JdbcTemplate(pool).execute(statement);
+        new JdbcTemplate(source).execute(statement);
       }
-      handle.fenced(DataSourceUtils.getConnection(pool), sql -> blocks++);
+      fenced(DataSourceUtils.getConnection(source), sql -> blocks++);
     } finally {
       manager.rollback(transaction);
     }

@@ -107,11 +107,10 @@ public final class FakeRun implements ScheduledRunHandle {
     return "test";
   }
 
-  /** Throws NotHeld after {@link #lose()}. It sends nothing to the connection. */
+  /** Throws NotHeld after {@link #lose()}. It runs a transaction, as a fake lock does. */
   @Override
   public <T, E extends Exception> T fencedResult(Connection connection, SqlFunction<T, E> work)
       throws E, NotHeld, SQLException {
-    generation();
-    return work.apply(connection);
+    return FencedTransaction.run(this, FencedResource.fake(), connection, work);
   }
 }

@@ -5,27 +5,24 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.Objects;
-import java.util.Set;
 
 /** One call of {@link Handle#fencedResult}. See docs/reference/trigger-fence.md for the SQL. */
-final class FencedTransaction {
+sealed class FencedTransaction permits FakeTransaction {
+  /** A takeover waits for old writers. */
+  static final String NO_TIMEOUT = "SET LOCAL statement_timeout = 0";
+
   // SQLSTATEs, as regular expressions.
-  private static final String STALE = "FE001";
-  private static final String NOT_BEGUN = "FE003";
-  private static final String GUARD_LOST = "FE006";
-  private static final String NO_FENCE = "FE005|FE006|3F000|42883"; // or no schema, or no function
   private static final String DISCONNECTED = "57P01|08...";
   private static final String ABORTED = "25P02";
 
   /** A setting that lasts as long as the transaction that has passed the fence. */
   private static final String MARK = "'tenure.client_transaction'";
 
-  private final Handle handle;
+  final Handle handle;
+  final Connection connection;
   private final FencedResource resource;
-  private final Connection connection;
+  private boolean hadAutoCommit;
 
   FencedTransaction(Handle handle, FencedResource resource, Connection connection) {
     this.handle = handle;
@@ -33,14 +30,27 @@ final class FencedTransaction {
     this.connection = connection;
   }
 
-  <T, E extends Exception> T run(SqlFunction<T, E> work) throws E, NotHeld, SQLException {
+  static <T, E extends Exception> T run(
+      Handle handle, FencedResource resource, Connection connection, SqlFunction<T, E> work)
+      throws E, NotHeld, SQLException {
     Objects.requireNonNull(work, "work");
-    if (resource.isFake) {
-      handle.generation();
-      return UnfencedTransaction.run(connection, work);
+    Orm orm = Orm.behind(Objects.requireNonNull(connection, "connection"));
+    if (orm != null) {
+      return new OrmTransaction(handle, resource, orm).<T, E>run(Orm.bind(work, connection));
     }
-    Objects.requireNonNull(connection, "connection");
-    boolean autoCommit = open();
+    return resource.isFake
+        ? new FakeTransaction(handle, resource, connection).run(work)
+        : new FencedTransaction(handle, resource, connection).run(work);
+  }
+
+  final <T, E extends Exception> T run(SqlFunction<T, E> work) throws E, NotHeld, SQLException {
+    try {
+      open();
+    } catch (SQLException failure) {
+      // A pool reports a closed connection without an SQLSTATE.
+      FenceErrors.checkStillHeld(handle, failure);
+      throw failure;
+    }
     boolean committing = false;
     T result;
     try {
@@ -48,18 +58,18 @@ final class FencedTransaction {
       result = work.apply(connection);
       checkStillOpen();
       committing = true;
-      connection.commit();
+      commit();
     } catch (Throwable failure) {
-      rollBack(autoCommit, failure);
-      checkNotStale(failure);
+      undo(failure);
+      FenceErrors.checkNotStale(failure);
       // A commit without a response may have succeeded.
-      if (!committing && find(DISCONNECTED, failure) != null) {
-        checkStillHeld(failure);
+      if (!committing && FenceErrors.find(DISCONNECTED, failure) != null) {
+        FenceErrors.checkStillHeld(handle, failure);
       }
       throw failure;
     }
     try {
-      connection.setAutoCommit(autoCommit);
+      restoreAutoCommit();
     } catch (SQLException error) {
       // An exception would make the caller repeat work that is committed.
       Log.warn("cannot restore autocommit after a fenced transaction", error);
@@ -67,20 +77,23 @@ final class FencedTransaction {
     return result;
   }
 
-  /** Turns autocommit off, and returns whether it was on. */
-  private boolean open() throws NotHeld, SQLException {
-    try {
-      Connections.check(connection);
-      boolean autoCommit = connection.getAutoCommit();
-      connection.setAutoCommit(false);
-      return autoCommit;
-    } catch (SQLException failure) {
-      checkStillHeld(failure); // a pool reports a closed connection without an SQLSTATE
-      throw failure;
+  void open() throws SQLException {
+    Connections.check(connection);
+    turnOffAutoCommit();
+  }
+
+  final void turnOffAutoCommit() throws SQLException {
+    hadAutoCommit = connection.getAutoCommit();
+    connection.setAutoCommit(false);
+  }
+
+  private void restoreAutoCommit() throws SQLException {
+    if (hadAutoCommit) {
+      connection.setAutoCommit(true);
     }
   }
 
-  private void enter() throws NotHeld, SQLException {
+  void enter() throws NotHeld, SQLException {
     try {
       if (!resource.begun) {
         begin();
@@ -88,7 +101,7 @@ final class FencedTransaction {
       try {
         pass();
       } catch (SQLException refusal) {
-        if (find(NOT_BEGUN, refusal) == null) {
+        if (FenceErrors.find(FenceErrors.NOT_BEGUN, refusal) == null) {
           throw refusal;
         }
         connection.rollback(); // the term was begun in another database
@@ -96,30 +109,38 @@ final class FencedTransaction {
         pass();
       }
     } catch (SQLException refusal) {
-      if (find(NO_FENCE, refusal) == null) {
-        throw refusal;
-      }
-      String table = find(GUARD_LOST, refusal) == null ? "" : " --table TABLE";
-      throw new SetupException(
-          "the fence is missing or incomplete in this database: run the SQL of `tenure fence"
-              + " postgres " + resource.flag + table + "`. " + refusal.getMessage(),
-          refusal);
+      FenceErrors.checkInstalled(resource, refusal);
+      throw refusal;
     }
   }
 
   private void begin() throws NotHeld, SQLException {
     long generation = handle.generation();
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("SET LOCAL statement_timeout = 0"); // a takeover waits for old writers
-    }
+    execute(NO_TIMEOUT);
     call("SELECT tenure.begin_term(" + resource.name + ", ?, ?)", generation);
     connection.commit();
     resource.begun = true;
   }
 
   private void pass() throws NotHeld, SQLException {
-    String mark = "set_config(" + MARK + ", 'open', true)";
-    call("SELECT tenure.pass(" + resource.name + ", ?, ?), " + mark, handle.generation());
+    call("SELECT tenure.pass(" + resource.name + ", ?, ?), " + mark("open"), handle.generation());
+  }
+
+  static String mark(String value) {
+    return "set_config(" + MARK + ", '" + value + "', true)";
+  }
+
+  final boolean isMarked() throws SQLException {
+    try (Statement statement = connection.createStatement();
+        ResultSet mark = statement.executeQuery("SELECT current_setting(" + MARK + ", true)")) {
+      return mark.next() && "open".equals(mark.getString(1));
+    }
+  }
+
+  final void execute(String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
   }
 
   private void call(String sql, long generation) throws SQLException {
@@ -135,15 +156,14 @@ final class FencedTransaction {
   }
 
   /** The driver's commit() reports success although PostgreSQL has rolled back. */
-  private void checkStillOpen() throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet mark = statement.executeQuery("SELECT current_setting(" + MARK + ", true)")) {
-      if (!mark.next() || !"open".equals(mark.getString(1))) {
+  void checkStillOpen() throws SQLException {
+    try {
+      if (!isMarked()) {
         throw new IllegalStateException(
             "the block ended the fenced transaction: return to commit, or throw to roll back");
       }
     } catch (SQLException error) {
-      if (find(ABORTED, error) == null) {
+      if (FenceErrors.find(ABORTED, error) == null) {
         throw error;
       }
       throw new SQLException(
@@ -154,50 +174,22 @@ final class FencedTransaction {
     }
   }
 
-  private void rollBack(boolean autoCommit, Throwable failure) {
+  void commit() throws SQLException {
+    connection.commit();
+  }
+
+  void rollBack() throws SQLException {
+    connection.rollback();
+  }
+
+  private void undo(Throwable failure) {
     try {
-      connection.rollback();
-      connection.setAutoCommit(autoCommit); // never without the rollback: it would commit
+      rollBack();
+      restoreAutoCommit(); // never without the rollback: it would commit
     } catch (SQLException error) {
       if (error != failure) {
         failure.addSuppressed(error);
       }
     }
-  }
-
-  private static void checkNotStale(Throwable failure) throws NotHeld {
-    SQLException stale = find(STALE, failure);
-    if (stale != null) {
-      String why = "the fence refused the transaction: " + stale.getMessage();
-      Log.warn(why); // eachTerm ignores NotHeld, and the sidecar may see no loss
-      NotHeld refusal = new NotHeld(why, failure);
-      refusal.isRefusalOfFence = true;
-      throw refusal;
-    }
-  }
-
-  /** A successor terminates the session of a holder that keeps a transaction open. */
-  private void checkStillHeld(Throwable failure) throws NotHeld {
-    try {
-      handle.generation();
-    } catch (NotHeld lost) {
-      throw new NotHeld("the database session ended after a loss: " + lost.getMessage(), failure);
-    }
-  }
-
-  /** The error with such an SQLSTATE, or null. Frameworks wrap the driver's exception. */
-  private static SQLException find(String states, Throwable failure) {
-    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-    for (Throwable each = failure; each != null && seen.add(each); each = each.getCause()) {
-      if (each instanceof NotHeld) {
-        return null; // it is translated already
-      }
-      if (each instanceof SQLException error
-          && error.getSQLState() != null
-          && error.getSQLState().matches(states)) {
-        return error;
-      }
-    }
-    return null;
   }
 }

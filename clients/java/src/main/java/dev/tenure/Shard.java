@@ -87,7 +87,7 @@ public final class Shard implements ShardHandle {
   @Override
   public <T, E extends Exception> T fencedResult(Connection connection, SqlFunction<T, E> work)
       throws E, NotHeld, SQLException {
-    return new FencedTransaction(this, resource, connection).run(work);
+    return FencedTransaction.run(this, resource, connection, work);
   }
 
   /** Whether the work must stop, because the shard drains or is lost. */

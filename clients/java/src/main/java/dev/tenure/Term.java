@@ -124,7 +124,7 @@ public final class Term implements AutoCloseable, TermHandle, RunHandle {
   @Override
   public <T, E extends Exception> T fencedResult(Connection connection, SqlFunction<T, E> work)
       throws E, NotHeld, SQLException {
-    return new FencedTransaction(this, resource, connection).run(work);
+    return FencedTransaction.run(this, resource, connection, work);
   }
 
   /**
