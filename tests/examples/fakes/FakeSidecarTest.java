@@ -124,7 +124,8 @@ class FakeSidecarTest {
     try (var connection = DriverManager.getConnection(Contract.URL)) {
       var jdbc = FencedContractTest.jdbc(connection);
       jdbc.execute("BEGIN; UPDATE account SET settled = 7");
-      FencedContractTest.fails(SQLException.class, run, connection, FencedContractTest::ignoreAnError);
+      FencedContractTest.fails(
+          SQLException.class, run, connection, FencedContractTest::ignoreAnError);
       FencedContractTest.fails(
           IllegalArgumentException.class, run, connection, sql -> run.fenced(sql, _ -> {}));
       run.fenced(connection, _ -> jdbc.execute(FencedContractTest.SETTLE));
@@ -140,7 +141,8 @@ class FakeSidecarTest {
     when(facts.getDatabaseProductName()).thenReturn("PostgreSQL");
     when(named.getMetaData()).thenReturn(facts);
     var run = new FakeRun(Instant.now());
-    for (var each : List.of(mock(Connection.class), mock(Connection.class, RETURNS_DEEP_STUBS), named)) {
+    Connection deep = mock(Connection.class, RETURNS_DEEP_STUBS);
+    for (var each : List.of(mock(Connection.class), deep, named)) {
       assertEquals(1, run.<Integer, Exception>fencedResult(each, _ -> 1));
       verify(each).commit();
     }

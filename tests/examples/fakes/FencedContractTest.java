@@ -48,8 +48,8 @@ class FencedContractTest extends Contract {
             });
             assertEquals(before + 1, settled());
             assertEquals(autoCommit, connection.getAutoCommit());
-            assertEquals("5min", handle.fencedResult(
-                connection, sql -> jdbc(sql).queryForObject("SHOW statement_timeout", String.class)));
+            assertEquals("5min", handle.fencedResult(connection,
+                sql -> jdbc(sql).queryForObject("SHOW statement_timeout", String.class)));
           }
         }
       });
@@ -115,8 +115,8 @@ class FencedContractTest extends Contract {
 
   static Connection asMySql(Connection connection) {
     ClassLoader loader = Contract.class.getClassLoader();
-    Object facts =
-        Proxy.newProxyInstance(loader, new Class<?>[] {DatabaseMetaData.class}, (_, _, _) -> "MySQL");
+    Class<?>[] types = {DatabaseMetaData.class};
+    Object facts = Proxy.newProxyInstance(loader, types, (_, _, _) -> "MySQL");
     return (Connection) Proxy.newProxyInstance(loader, new Class<?>[] {Connection.class},
         (_, method, arguments) ->
             method.getName().equals("getMetaData") ? facts : method.invoke(connection, arguments));

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -53,8 +54,9 @@ class JpaContractTest extends Contract {
   @EnumSource
   void onlyWorkThatSucceedsWhileItIsHeldIsCommitted(Kind kind) throws Exception {
     with(kind, (handle, stop) -> {
-      for (Exception error : List.of(new IOException(), new SQLException(), new RuntimeException())) {
-        assertSame(error, assertThrows(Exception.class, () -> settleAnd(handle, () -> { throw error; })));
+      for (var error : List.of(new IOException(), new SQLException(), new RuntimeException())) {
+        Step last = () -> { throw error; };
+        assertSame(error, assertThrows(Exception.class, () -> settleAnd(handle, last)));
       }
       assertThrows(AssertionError.class, () -> settleAnd(handle, () -> fail()));
       String stale = FencedContractTest.raise("FE001");
@@ -100,10 +102,11 @@ class JpaContractTest extends Contract {
   @Test
   void theWorkCannotLeaveItsTransactionButAListenerCanAfterTheCommit() throws Exception {
     var listened = new AtomicInteger();
-    var outside = new TransactionTemplate(SHOP.getBean(TransactionTemplate.class).getTransactionManager());
+    var outside = new TransactionTemplate(SHOP.getBean(PlatformTransactionManager.class));
     outside.setPropagationBehavior(TransactionTemplate.PROPAGATION_NOT_SUPPORTED);
     try (var lock = Tenure.lock("a")) {
-      for (Step step : List.<Step>of(() -> LEDGER.settleAlone(1), () -> outside.execute(_ -> fail()))) {
+      Step alone = () -> LEDGER.settleAlone(1);
+      for (Step step : List.of(alone, () -> outside.execute(_ -> fail()))) {
         var refusal = assertThrows(IllegalStateException.class, () -> settleAnd(lock, step));
         assertTrue(refusal.getMessage().contains("REQUIRES_NEW"));
       }

@@ -1,7 +1,11 @@
+import static dev.tenure.TenureControl.NO_LIMIT;
+
 import dev.tenure.Handle;
 import dev.tenure.NotHeld;
 import dev.tenure.Tenure;
+import dev.tenure.TenureControl;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
@@ -11,9 +15,11 @@ public class ManyHandles {
   private static volatile boolean isBusy;
 
   public static void main(String[] arguments) throws Exception {
+    var control = new TenureControl("");
     var handles = new ArrayList<Handle>();
     for (int i = 0; i < Integer.parseInt(arguments[0]); i++) {
-      handles.add(Tenure.lock("key-" + i));
+      // With holdAtMost, a lock that is not polled lapses after one lease duration.
+      handles.add(control.lock("key-" + i, NO_LIMIT, Duration.ZERO, Duration.ofMillis(1)));
       handles.add(Tenure.held("job"));
     }
     var lock = Tenure.lock("watched");

@@ -117,7 +117,8 @@ public class Transactions {
   private static void inOneTransaction(String statement) throws Exception {
     execute(connection, "BEGIN");
     try {
-      handle.fencedWith(Runnable::run, jdbc(connection)::execute, () -> execute(connection, statement));
+      handle.fencedWith(
+          Runnable::run, jdbc(connection)::execute, () -> execute(connection, statement));
     } finally {
       execute(connection, "ROLLBACK");
     }

@@ -18,7 +18,7 @@ final class Connections {
     if (isInSpringTransaction(connection)) {
       throw new IllegalArgumentException(
           "fenced() commits its own transaction, so it cannot join Spring's: call fencedWith()"
-              + " outside @Transactional and TransactionTemplate, and move the writes into its work");
+              + " outside @Transactional and TransactionTemplate, with the writes in its work");
     }
     if (isInTransaction(connection)) {
       throw new IllegalArgumentException(IN_TRANSACTION);

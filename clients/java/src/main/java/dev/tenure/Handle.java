@@ -46,8 +46,8 @@ public interface Handle {
    * JdbcTemplate, a transactional method joins it:
    *
    * <pre>
-   * lock.fencedWith(work -&gt; transactions.executeWithoutResult(_ -&gt; work.run()), jdbc::execute,
-   *     () -&gt; billing.settle(id));
+   * lock.fencedWith(work -&gt; transactions.executeWithoutResult(_ -&gt; work.run()),
+   *     jdbc::execute, () -&gt; billing.settle(id));
    * </pre>
    *
    * A handle's first call commits another transaction before, which locks out earlier holders. In

@@ -67,7 +67,7 @@ final class Orm implements InvocationHandler {
         "fencedWith() has no JDBC connection: override it in this Handle");
   }
 
-  /** Runs one transaction. If the body fails, that error is thrown, whatever the ORM makes of it. */
+  /** Runs one transaction. The body's error is thrown, whatever the ORM makes of it. */
   <T, E extends Exception> T transact(OrmFunction<T, E> body) throws E, NotHeld {
     var latest =
         new Runnable() {
