@@ -63,14 +63,14 @@ def test_require_and_import_give_the_same_objects(program):
     assert one.hear() == "true"
 
 
-@pytest.mark.parametrize("waiting", [
-    "tenure.held('', () => console.log('began'), { signal })",
-    "(async () => { for await (const _ of tenure.watch('', { signal })); })()",
+@pytest.mark.parametrize(("waiting", "target"), [
+    ("tenure.held('', () => console.log('began'), { signal })", "/v1/term"),
+    ("(async () => { for await (const _ of tenure.watch('', { signal })); })()", "/v1/watch"),
 ])  # fmt: skip
-def test_an_abort_ends_a_wait_and_lets_the_process_exit(program, false, waiting):
+def test_an_abort_ends_a_wait_and_lets_the_process_exit(program, false, waiting, target):
     false.act = says.whole(says.standby())
     one = program(f"{waiting}.catch(report);")
-    eventually(false.streams)
+    eventually(lambda: any(each.startswith(target) for each in false.targets))
     one.signal(signal.SIGUSR2)
     assert one.hear(10) == "Error: stop"  # a wait without a cue takes 20 s
     assert one.wait() == 0

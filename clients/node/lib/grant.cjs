@@ -26,11 +26,11 @@ const { nowMs, pause } = require('./time.cjs');
  * @property {{lapse: boolean}} [run] a run lapses only until its first query, unless `lapse` is set
  */
 
-// Waiting or open on one socket; the sidecar refuses more.
-const MOST_GRANTS = { term: 64, lock: 1024, worker: 64 };
+const MOST_LOCKS = 1024; // waiting or open on one socket; the sidecar refuses more
+const MOST_WAITING_POLLS = 64; // each takes a second connection
 const VERDICT_WITHIN_MS = 5000; // a group's wait for the API server
 const UNLOCK_WITHIN_MS = 1000; // a group's wait for the deletion of a record
-const POLL_MS_PER_LOCK = 10; // so that many locks send about 100 queries a second
+const POLL_MS_PER_GRANT = 10; // so that many grants send about 100 queries a second
 const RETRY_AFTER_MS = 500;
 const LONGEST_WAIT_MS = 86_400_000; // for one request
 const POLL_MS = 1000;
@@ -75,7 +75,7 @@ class Grant {
   #bound;
   #unlocking = new AbortController();
   #closed = false;
-  #slowestGapMs = RETRY_AFTER_MS; // an ended lock must not add load
+  #slowestGapMs = RETRY_AFTER_MS; // an ended grant must not add load
   /** @type {Promise<unknown> | undefined} */
   #leaving;
   #cancelExit = () => {};
@@ -95,6 +95,16 @@ class Grant {
 
   get isFake() {
     return isFake(this.#address);
+  }
+
+  /** The number of waiting and open grants of its kind. */
+  get #siblings() {
+    return grants.get(this.#kind + this.#address) ?? 0;
+  }
+
+  /** Whether its polls wait in the sidecar, and so report a change at once. */
+  get #pollsWait() {
+    return this.#kind !== 'lock' && this.#siblings <= MOST_WAITING_POLLS;
   }
 
   get #question() {
@@ -137,9 +147,8 @@ class Grant {
    * @returns {Promise<{answer: Answer, grant?: Grant}>}
    */
   static async #attempt({ address, kind, target, signal, run, moreHeaders }, deadlineMs) {
-    const most = MOST_GRANTS[kind];
-    if (grants.get(kind + address) === most) {
-      return { answer: notHeld(`limit: this process has ${most} grants`, 503, 'limit') };
+    if (kind === 'lock' && grants.get(kind + address) === MOST_LOCKS) {
+      return { answer: notHeld(`limit: this process has ${MOST_LOCKS} grants`, 503, 'limit') };
     }
     countGrants(kind + address, 1);
     const askedMs = nowMs();
@@ -172,7 +181,7 @@ class Grant {
    */
   static async nextFiring(address, target, lapse, signal) {
     const askedMs = nowMs();
-    const headers = { 'Tenure-Lapse': lapse ? 'yes' : 'unconfirmed', ...(!lapse && { 'Tenure-Keep': 'yes' }) };
+    const headers = { 'Tenure-Lapse': lapse ? 'yes' : 'unconfirmed' };
     const reply = await exchange(address, `POST ${target}`, Infinity, signal, headers);
     const reached = reply.connected;
     const offer = answerOf(reply, askedMs, 'lock');
@@ -207,12 +216,10 @@ class Grant {
    */
   async follow(hear, validMs) {
     const { signal } = this.#unlocking;
-    // A waiting query for each lock would double their connections.
-    const longestWaitMs = this.#kind === 'lock' ? 0 : POLL_MS;
-    if (!longestWaitMs) await pause(this.#gapMs(validMs()), signal);
+    if (!this.#pollsWait) await pause(this.#gapMs(validMs()), signal);
     while (!signal.aborted) {
       const askedMs = nowMs();
-      const answer = await this.#poll(Math.floor(Math.min(longestWaitMs, validMs() / 2)), validMs());
+      const answer = await this.#poll(this.#pollsWait ? Math.floor(Math.min(POLL_MS, validMs() / 2)) : 0, validMs());
       if (signal.aborted) return;
       hear(answer);
       await pause(askedMs + this.#gapMs(validMs()) - nowMs(), signal);
@@ -225,9 +232,8 @@ class Grant {
    */
   #gapMs(validMs) {
     if (validMs === 0) return this.#slowestGapMs;
-    if (this.#kind !== 'lock') return BETWEEN_POLLS_MS;
-    const locks = grants.get(this.#kind + this.#address) ?? 0;
-    const longestMs = Math.max(POLL_MS, locks * POLL_MS_PER_LOCK);
+    if (this.#pollsWait) return BETWEEN_POLLS_MS;
+    const longestMs = Math.max(POLL_MS, this.#siblings * POLL_MS_PER_GRANT);
     const gapMs = Math.max(BETWEEN_POLLS_MS, Math.min(longestMs, validMs / 3));
     this.#slowestGapMs = Math.max(this.#slowestGapMs, gapMs);
     return gapMs;
@@ -242,7 +248,7 @@ class Grant {
     const askedMs = nowMs();
     const request = `${this.#question}&wait=${waitMs && `${waitMs}ms`}`;
     // Asking again would add to the load of a slow sidecar.
-    const patienceMs = this.#kind === 'term' ? waitMs : validMs;
+    const patienceMs = this.#kind === 'term' && this.#pollsWait ? waitMs : validMs;
     const answer = answerOf(await this.#send(request, patienceMs, signal), askedMs, this.#kind);
     if (answer.status || msLeft(answer) > BETWEEN_POLLS_MS || signal.aborted) return answer;
     if (this.#bound?.destroyed) return notHeld('the sidecar has ended', 409, 'lost');

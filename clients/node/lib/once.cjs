@@ -68,7 +68,7 @@ async function acquireRun(run, { key, lease, lapse = false, controlSocket, timeo
     ...common,
     kind: 'lock',
     target: targetOf('/v1/once', { key, run }),
-    moreHeaders: { ...(!lapse && { 'Tenure-Keep': 'yes' }), ...(constantKey && { 'Tenure-Key': 'constant' }) },
+    moreHeaders: constantKey ? { 'Tenure-Key': 'constant' } : {},
     retry: retryPolicy(address, ['done', 'limit']),
     inspection: keyInspection(key),
   } : {

@@ -6,7 +6,7 @@ const { checkArguments, checkOptions, checkType } = require('./arguments.cjs');
 const { Claim, NotHeld, SetupError, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
-const { leaseInspection, logWait } = require('./log.cjs');
+const { leaseInspection } = require('./log.cjs');
 const { Sidecar } = require('./sidecar.cjs');
 const { Term } = require('./term.cjs');
 const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
@@ -17,9 +17,14 @@ const UNHEARD_MS = 20_000; // between queries while not held and no cue comes
 // The least time between the starts of two terms, so that short work does not spin.
 const BETWEEN_TERMS_MS = 1000;
 
-/** @param {import('./claim.cjs').Answer} refusal */
-const mayBeGranted = ({ status, reason }) =>
-  !status || ((status === 409 || status === 503) && Boolean(reason) && reason !== 'limit');
+/**
+ * Throws if waiting cannot help.
+ * @param {import('./claim.cjs').Answer} refusal
+ */
+function mayBeGranted({ status, why }) {
+  if (status === 400 || status === 404) throw new SetupError(why);
+  return true;
+}
 
 class Reader {
   #sidecar;
@@ -101,7 +106,18 @@ class Reader {
   /** @param {Options} options */
   async *watch(options = {}) {
     checkOptions('watch()', options, ['signal']);
-    for await (const answer of this.#answers(Infinity, options.signal)) yield new Claim(answer);
+    const cues = new Cues(this.#sidecar);
+    const forget = onAbort(options.signal, () => cues.close());
+    try {
+      for (;;) {
+        const answer = await unlessAborted(options.signal, () => this.#sidecar.query());
+        yield new Claim(answer);
+        await cues.wait(answer.generation ? msLeft(answer) : UNHEARD_MS);
+      }
+    } finally {
+      forget();
+      cues.close();
+    }
   }
 
   /**
@@ -109,55 +125,20 @@ class Reader {
    * @param {AbortSignal} [signal]
    */
   async #begin(timeoutMs, signal) {
-    const sidecar = this.#sidecar;
-    const deadlineMs = nowMs() + timeoutMs;
-    const lease = sidecar.lease ?? '';
-    const subject = `the lease ${lease}`.trim();
-    const got = await Grant.acquire({
-      address: sidecar.address,
+    const lease = this.#sidecar.lease ?? '';
+    const { grant, answer } = await Grant.acquire({
+      address: this.#sidecar.address,
       kind: 'term',
       target: targetOf('/v1/term', { lease }),
       retry: mayBeGranted,
       inspection: leaseInspection(lease),
-      subject,
+      subject: `the lease ${lease}`.trim(),
       timeoutMs,
       signal,
     });
-    if (got.grant) return new Term({ grant: got.grant }, got.answer, signal);
-    let last = got.answer;
-    const stopLog = logWait(subject, () => last.why);
-    try {
-      // A sidecar at its limit still reports its status.
-      for await (last of mayBeGranted(got.answer) ? [] : this.#answers(deadlineMs, signal)) {
-        if (msLeft(last) > 0) return new Term({ sidecar }, last, signal);
-        if (last.status === 400 || last.status === 404) throw new SetupError(last.why);
-      }
-    } finally {
-      stopLog();
-    }
-    const remedy = last.reason === 'standby' ? '; wait longer, or move the lease with `tenure hand-over`' : '';
-    throw new NotHeld(`not held within ${timeoutMs} ms: ${last.why}${remedy}`);
-  }
-
-  /**
-   * @param {number} deadlineMs
-   * @param {AbortSignal} [signal]
-   */
-  async *#answers(deadlineMs, signal) {
-    const cues = new Cues(this.#sidecar);
-    const forget = onAbort(signal, () => cues.close());
-    try {
-      for (;;) {
-        const answer = await unlessAborted(signal, () => this.#sidecar.query());
-        yield answer;
-        const left = deadlineMs - nowMs();
-        if (left <= 0) return;
-        await cues.wait(Math.min(answer.generation ? msLeft(answer) : UNHEARD_MS, left));
-      }
-    } finally {
-      forget();
-      cues.close();
-    }
+    if (grant) return new Term({ grant }, answer, signal);
+    const remedy = answer.reason === 'standby' ? '; wait longer, or move the lease with `tenure hand-over`' : '';
+    throw new NotHeld(`not held within ${timeoutMs} ms: ${answer.why}${remedy}`);
   }
 }
 

@@ -1,32 +1,28 @@
-// A term follows the sidecar until the lease may be lost.
+// A term follows its grant until the lease may be lost.
 'use strict';
 
 const { Claim, NotHeld, TOO_LATE, msLeft } = require('./claim.cjs');
-const { Cues } = require('./cues.cjs');
 const { Fence } = require('./fence.cjs');
 const { log } = require('./log.cjs');
 const { ANSWER_WITHIN_MS, NO_ANSWER, TICKS } = require('./sidecar.cjs');
 const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
 
 /** @typedef {import('./claim.cjs').Answer} Answer */
-/** @typedef {import('./sidecar.cjs').Sidecar} Sidecar */
 /**
- * A grant, or the status of a sidecar that gave none. With `callerUnlocks`, the grant
- * outlasts the term. `observe` gets the answer to each poll of the grant. `subject` names
- * it in the log, unless `expectsEnd` says that the caller has asked for its end. `key` is that of a lock
- * or of a run by key.
+ * With `callerUnlocks`, the grant outlasts the term. `observe` gets the answer to each poll of the grant.
+ * `subject` names it in the log, unless `expectsEnd` says that the caller has asked for its end. `key` is
+ * that of a lock or of a run by key.
  * @typedef {{grant: import('./grant.cjs').Grant, callerUnlocks?: boolean, subject?: string,
- *   key?: string, isRun?: boolean, expectsEnd?: () => boolean, observe?: (answer: Answer) => void}} GrantSource
- * @typedef {GrantSource | {sidecar: Sidecar}} Source
+ *   key?: string, isRun?: boolean, expectsEnd?: () => boolean, observe?: (answer: Answer) => void}} Source
  */
 
-const ASK_EVERY_MS = 1000;
 const STALLED_MS = 100; // a timer that is this late means that the loop was blocked
 const EARLY_CHECK_MS = 2 * STALLED_MS; // before a response expires
 const UNCONFIRMED = `${TOO_LATE}: the sidecar did not confirm the run`;
 
 class Term {
-  #source;
+  #grant;
+  #callerUnlocks;
   #subject;
   #expectsEnd;
   #isPatient; // a run or a lock outlasts a blocked loop
@@ -37,10 +33,6 @@ class Term {
   #extended;
   #lost = ''; // why; an abort or leaving is no loss
   #ending = new AbortController();
-  /** @type {Cues | undefined} */
-  #cues;
-  /** @type {import('./grant.cjs').Grant | undefined} unless the caller unlocks it */
-  #grant;
   #forgetSignal = () => {};
   /** @type {NodeJS.Timeout | undefined} */
   #expiry;
@@ -50,21 +42,21 @@ class Term {
    * @param {Answer} answer
    * @param {AbortSignal} [signal] ends the term
    */
-  constructor(source, answer, signal) {
-    this.#source = 'grant' in source ? source.grant : source.sidecar;
-    this.#subject = ('grant' in source && source.subject) || `the lease ${answer.lease}`;
-    this.#expectsEnd = 'grant' in source ? source.expectsEnd : undefined;
+  constructor({ grant, callerUnlocks, subject, key, isRun, expectsEnd, observe }, answer, signal) {
+    this.#grant = grant;
+    this.#callerUnlocks = callerUnlocks;
+    this.#subject = subject ?? `the lease ${answer.lease}`;
+    this.#expectsEnd = expectsEnd;
     this.#answer = answer;
-    this.#fence = 'grant' in source && source.key
-      ? new Fence(this, 'lock', [answer.document.group, source.key], this.#source.isFake)
-      : new Fence(this, 'lease', [answer.lease], this.#source.isFake);
-    this.#isPatient = 'grant' in source && Boolean(source.isRun || source.key);
-    this.#tooLate = 'grant' in source && source.isRun ? UNCONFIRMED : TOO_LATE;
+    this.#fence = key
+      ? new Fence(this, 'lock', [answer.document.group, key], grant.isFake)
+      : new Fence(this, 'lease', [answer.lease], grant.isFake);
+    this.#isPatient = Boolean(isRun || key);
+    this.#tooLate = isRun ? UNCONFIRMED : TOO_LATE;
     if (this.#isPatient) this.#checkExpiryPatiently();
     else this.#checkExpiry();
     this.#forgetSignal = onAbort(signal, () => this.#end('this term was aborted'));
-    if ('grant' in source) this.#followGrant(source);
-    else this.#followStatus(source.sidecar);
+    this.#follow(observe);
   }
 
   get signal() {
@@ -82,7 +74,7 @@ class Term {
   /** @param {{signal?: AbortSignal}} options */
   async generation({ signal } = {}) {
     this.signal.throwIfAborted();
-    const answer = await unlessAborted(signal, () => this.#source.query());
+    const answer = await unlessAborted(signal, () => this.#grant.query());
     this.#hear(answer);
     this.signal.throwIfAborted();
     return new Claim(answer).generation();
@@ -102,7 +94,7 @@ class Term {
    * @returns {Promise<string>} '' if it has lasted until now
    */
   static async whyLost(term) {
-    if (!term.#lost) term.#hear(await term.#source.query());
+    if (!term.#lost) term.#hear(await term.#grant.query());
     return term.#lost;
   }
 
@@ -117,12 +109,12 @@ class Term {
    */
   static async close(term, { release, failed = false }) {
     term.#end('this term was left');
-    await (release ? term.#grant?.close() : term.#grant?.leave(failed));
+    if (!term.#callerUnlocks) await (release ? term.#grant.close() : term.#grant.leave(failed));
   }
 
   /** @param {Term} term */
   static leaveOnExit(term) {
-    term.#grant?.leaveOnExit();
+    term.#grant.leaveOnExit();
   }
 
   /**
@@ -161,7 +153,6 @@ class Term {
    */
   #end(why) {
     clearTimeout(this.#expiry);
-    this.#cues?.close();
     this.#forgetSignal();
     this.#ending.abort(new NotHeld(why));
   }
@@ -193,10 +184,9 @@ class Term {
     else this.#lose(this.#tooLate);
   }
 
-  /** @param {GrantSource} source */
-  #followGrant({ grant, callerUnlocks = false, observe }) {
-    if (!callerUnlocks) this.#grant = grant;
-    grant.follow(
+  /** @param {Source['observe']} observe */
+  #follow(observe) {
+    this.#grant.follow(
       (answer) => {
         // A blocked loop can make a response old or break a request, but causes no timeout.
         this.#hear(answer, !this.#isPatient || answer.why === NO_ANSWER);
@@ -205,15 +195,6 @@ class Term {
       // Never 0 before the end: after a blocked loop, the next poll must not be put off.
       () => (this.signal.aborted ? 0 : Math.max(1, msLeft(this.#answer))),
     );
-  }
-
-  /** @param {Sidecar} sidecar */
-  async #followStatus(sidecar) {
-    this.#cues = new Cues(sidecar);
-    while (!this.signal.aborted) {
-      await this.#cues.wait(Math.min(ASK_EVERY_MS, msLeft(this.#answer) / 2));
-      if (!this.signal.aborted) this.#hear(await sidecar.query());
-    }
   }
 }
 
