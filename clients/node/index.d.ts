@@ -34,6 +34,15 @@ export type ClientOf<D> =
   // The second signature lets TypeScript infer from the first of the Pool's two.
   D extends { totalCount: number; connect(): Promise<infer C>; connect(callback: never): void } ? C : D;
 
+/** A client of Prisma or Drizzle, a DataSource of TypeORM, or any object whose `transaction(work)` gives a `tx` with `query(sql)`. */
+export type Orm = { $transaction(...args: any[]): any } | { transaction(...args: any[]): any };
+
+/** The `tx` that an ORM passes to its callback. */
+export type TransactionOf<O> =
+  O extends { $transaction(...args: infer A): any } ? ParameterOf<A[number]>
+  : O extends { transaction(...args: infer A): any } ? ParameterOf<A[number]> : never;
+type ParameterOf<F> = F extends (tx: infer Tx) => any ? Tx : never;
+
 /** What a term, run, lock and shard have in common. A unit test can implement it. */
 export interface Handle {
   /** The fencing token for a write that begins now. Rejects with NotHeld. */
@@ -50,6 +59,13 @@ export interface Handle {
    * installed, and with a TypeError if the client is already in a transaction.
    */
   fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
+  /**
+   * As `fenced`, in a transaction of the ORM, which gets `options`. Only queries through `tx` are
+   * fenced. The first call begins the term in a transaction before that one.
+   *
+   * Rejects with a TypeError if `orm` is itself a transaction.
+   */
+  fencedWith<O extends Orm, T>(orm: O, block: (tx: TransactionOf<O>) => T | PromiseLike<T>, options?: object | string): Promise<T>;
 }
 
 export interface RunHandle extends Handle {
@@ -100,6 +116,8 @@ export class Term implements Handle {
   leave(): void;
   /** See {@link Handle.fenced}. */
   fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
+  /** See {@link Handle.fencedWith}. */
+  fencedWith: Handle['fencedWith'];
 }
 
 /** The term of a run. */
@@ -133,7 +151,7 @@ export interface Outcome {
 }
 
 export interface FakeRun extends ScheduledRunHandle {}
-/** One attempt for a unit test. Its `fenced` passes the database to the block, and sends nothing to it. */
+/** One attempt for a unit test. Its `fenced` and `fencedWith` are those of a FakeSidecar. */
 export class FakeRun {
   constructor(
     scheduledTime: Date | string,
@@ -150,7 +168,10 @@ export class FakeRun {
 
 /**
  * Answers all calls of this thread in memory, for a unit test. It is the only pod of its group, and
- * holds every lease. Its schedules never fire, and its handles' `fenced` needs no fence.
+ * holds every lease. Its schedules never fire, and its waits also end when a test advances its timers.
+ *
+ * Its handles' `fenced` and `fencedWith` need no fence. They roll back and refuse what the real ones
+ * do, but accept SQLite and a test's own transaction.
  */
 export class FakeSidecar {
   private constructor();
@@ -174,6 +195,8 @@ export class Lock implements LockHandle {
   readonly signal: AbortSignal;
   /** See {@link Handle.fenced}. */
   fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
+  /** See {@link Handle.fencedWith}. */
+  fencedWith: Handle['fencedWith'];
 }
 
 /** A shard that this pod holds. */
@@ -193,6 +216,8 @@ export class Shard implements ShardHandle {
   readonly signal: AbortSignal;
   /** See {@link Handle.fenced}. It still works while the shard drains. */
   fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
+  /** See {@link Handle.fencedWith}. */
+  fencedWith: Handle['fencedWith'];
 }
 
 export interface AbortOptions {

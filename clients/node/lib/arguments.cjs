@@ -106,4 +106,4 @@ function checkKeyBytes(key) {
   if (bytes > LONGEST_KEY) throw new RangeError(`the key must be 1 to ${LONGEST_KEY} bytes of UTF-8, not ${bytes}`);
 }
 
-module.exports = { checkArguments, checkKey, checkKeyBytes, checkOptions, checkType, refuseGenerator };
+module.exports = { LONGEST_KEY, checkArguments, checkKey, checkKeyBytes, checkOptions, checkType, refuseGenerator };

@@ -1,6 +1,9 @@
 // What a fake sidecar answers. It stands for the only pod of a group, which holds every lease.
 'use strict';
 
+const { LONGEST_KEY } = require('./arguments.cjs');
+const { after } = require('./time.cjs');
+
 /** @typedef {Record<string, any>} Body */
 /** @typedef {{status: number, body: Body}} Response */
 /**
@@ -33,25 +36,33 @@ class FakeGrants {
   /** @type {Map<string, number>} their generations */
   #leases = new Map();
   #firstLease = ''; // a call that names no lease means this one
-  /** @type {Map<string, {grant: string, untilMs: number}>} by key */
+  /** @type {Map<string, string>} the grant of each key */
   #holds = new Map();
   /** @type {Set<string | undefined>} */
   #done = new Set();
+  #holdEnded;
+
+  /** @param {() => void} holdEnded */
+  constructor(holdEnded) {
+    this.#holdEnded = holdEnded;
+  }
 
   /**
    * A request that is refused as busy changes nothing, and may be repeated.
    * @param {object} owner
    * @param {string} path
    * @param {Record<string, string>} fields
-   * @param {number} nowMs
    * @returns {Response}
    */
-  answer(owner, path, fields, nowMs) {
+  answer(owner, path, fields) {
     if (fields.run && !/^[!-~]{1,253}$/.test(fields.run)) {
       return { status: 400, body: { error: 'run: expected a run id of 1 to 253 printable characters without spaces' } };
     }
+    if (Buffer.byteLength(fields.key ?? '') > LONGEST_KEY) {
+      return { status: 400, body: { error: `key: expected 1 to ${LONGEST_KEY} bytes of UTF-8` } };
+    }
     switch (path) {
-      case '/v1/lock': case '/v1/once': return this.#lock(owner, fields, nowMs);
+      case '/v1/lock': case '/v1/once': return this.#lock(owner, fields);
       case '/v1/term': return this.#term(owner, fields);
       case '/v1/join': return this.#join(owner, Number(fields.shards));
       case '/v1/grant': case '/v1/shards': return this.#query(fields.grant);
@@ -116,15 +127,25 @@ class FakeGrants {
   /**
    * @param {object} owner
    * @param {Record<string, string>} fields
-   * @param {number} nowMs
    */
-  #lock(owner, { key, run, holdAtLeast }, nowMs) {
-    if (nowMs < (this.#holds.get(key)?.untilMs ?? -Infinity)) return refusal('busy', 'the key has a hold');
+  #lock(owner, { key, run, holdAtLeast }) {
+    if (this.#holds.has(key)) return refusal('busy', 'the key has a hold');
     const claim = this.#groupClaim({ key });
     const response = this.#add({ owner, claim, name: key, excludes: `key ${key}`, run: run && `${run} key ${key}` });
     const { grant } = response.body;
-    if (grant && holdAtLeast) this.#holds.set(key, { grant, untilMs: nowMs + durationMs(holdAtLeast) });
+    if (grant && holdAtLeast) {
+      this.#holds.set(key, grant);
+      after(durationMs(holdAtLeast), () => {
+        this.#endHold(grant);
+        this.#holdEnded();
+      }, { ref: false });
+    }
     return response;
+  }
+
+  /** @param {string} id */
+  #endHold(id) {
+    for (const [key, grant] of this.#holds) if (grant === id) this.#holds.delete(key);
   }
 
   /**
@@ -142,7 +163,7 @@ class FakeGrants {
    * @param {number} count
    */
   #join(owner, count) {
-    if (!(count >= 1 && count <= 1024)) return { status: 400, body: { error: 'shards: expected 1 to 1024' } };
+    if (!(Number.isInteger(count) && count >= 1 && count <= 1024)) return { status: 400, body: { error: 'shards: expected 1 to 1024' } };
     for (let shard = 0; shard < count && !this.#isTaken(SHARDS); shard++) {
       this.#add({ owner, claim: this.#groupClaim({ shard, draining: false }) });
     }
@@ -167,7 +188,7 @@ class FakeGrants {
    * @param {string} [code]
    */
   #unlock(id, code) {
-    for (const [key, hold] of this.#holds) if (hold.grant === id && Number(code)) this.#holds.delete(key);
+    if (Number(code)) this.#endHold(id);
     const grant = this.#grants.get(id);
     if (!grant) return refusal('lost');
     if (grant.excludes === SHARDS && !grant.lost) { // it drains until it disconnects

@@ -4,12 +4,14 @@
 const { checkArguments } = require('./arguments.cjs');
 const { NotHeld } = require('./claim.cjs');
 const { shareFake } = require('./fake_sidecar.cjs');
+const { Fence } = require('./fence.cjs');
 const { perform } = require('./outcome.cjs');
 
 class FakeRun {
   #ending = new AbortController();
   #generation;
   #completed = false;
+  #fence;
 
   /**
    * @param {Date | string} scheduledTime
@@ -24,6 +26,7 @@ class FakeRun {
     this.holder = 'test';
     this.signal = this.#ending.signal;
     this.#generation = generation;
+    this.#fence = new Fence(this, 'lock', ['test', key], true);
   }
 
   async generation() {
@@ -31,10 +34,21 @@ class FakeRun {
     return this.#generation;
   }
 
-  /** @type {<D>(database: D, block: (client: D) => unknown) => Promise<unknown>} */
-  async fenced(database, block) {
-    await this.generation();
-    return block(database);
+  /**
+   * @param {unknown} database
+   * @param {import('./fence.cjs').Block} block
+   */
+  fenced(database, block) {
+    return this.#fence.transact(database, block);
+  }
+
+  /**
+   * @param {unknown} orm
+   * @param {import('./fence.cjs').Block} block
+   * @param {unknown} [options]
+   */
+  fencedWith(orm, block, options) {
+    return this.#fence.transactWith(orm, block, options);
   }
 
   complete() {

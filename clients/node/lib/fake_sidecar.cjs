@@ -2,15 +2,12 @@
 'use strict';
 
 const { FakeGrants, durationMs } = require('./fake_grants.cjs');
-const { nowMs, onAbort } = require('./time.cjs');
+const { after, onAbort } = require('./time.cjs');
 
 /** @typedef {import('./exchange.cjs').Reply} Reply */
 
 const PREFIX = '\0fake/'; // no variable can have this in its value
-const CHECK_HOLD_EVERY_MS = 20;
 const CLOSED = { status: 404, body: { reason: 'lease', error: 'the fake sidecar is closed' } };
-// A test may replace the timers later, and a wait must still end.
-const { setInterval, clearInterval } = globalThis;
 
 /** @type {Server[]} the last one answers new calls */
 const installed = [];
@@ -18,7 +15,7 @@ let count = 0;
 
 class Server {
   address = `${PREFIX}${++count}`;
-  grants = new FakeGrants();
+  grants = new FakeGrants(() => this.settle());
   users = 0; // it is closed without any
   /** @type {Set<() => void>} each answers its request, or leaves it waiting */
   #waiting = new Set();
@@ -35,7 +32,7 @@ class Server {
   exchange(request, signal) {
     const { pathname, searchParams } = new URL(request.split(' ')[1], 'http://fake');
     const fields = Object.fromEntries(searchParams);
-    const untilMs = nowMs() + durationMs(fields.wait ?? 'forever');
+    const waitMs = durationMs(fields.wait ?? 'forever');
     /** @type {any} the part of a socket that a grant uses */
     const socket = {
       pending: true,
@@ -49,15 +46,15 @@ class Server {
       /** @type {(status: number, body: string) => void} */
       const finish = (status, body) => {
         this.#waiting.delete(serve);
-        clearInterval(timer);
+        cancelTimeout();
         forget();
         resolve({ status, body, socket, connected: true, received: () => body });
       };
-      const serve = () => {
-        const { status, body } = this.users ? this.grants.answer(socket, pathname, fields, nowMs()) : CLOSED;
-        if (body.reason !== 'busy' || nowMs() >= untilMs) finish(status, JSON.stringify(body));
+      const serve = (isLast = !waitMs) => {
+        const { status, body } = this.users ? this.grants.answer(socket, pathname, fields) : CLOSED;
+        if (body.reason !== 'busy' || isLast) finish(status, JSON.stringify(body));
       };
-      const timer = setInterval(serve, CHECK_HOLD_EVERY_MS);
+      const cancelTimeout = after(waitMs, () => serve(true));
       this.#waiting.add(serve);
       forget = onAbort(signal, () => finish(0, 'aborted'));
       this.settle();

@@ -1,11 +1,14 @@
-// Transactions behind the PostgreSQL trigger fence. index.d.ts describes `fenced`.
+// Transactions behind the PostgreSQL trigger fence. index.d.ts describes `fenced` and `fencedWith`.
 'use strict';
 
 const { checkArguments, refuseGenerator } = require('./arguments.cjs');
 const { NotHeld, SetupError } = require('./claim.cjs');
+const { FenceSql } = require('./fence_sql.cjs');
 const { log } = require('./log.cjs');
-const { Session, stateOf } = require('./session.cjs');
-const { unfenced } = require('./unfenced.cjs');
+const { Misuse, Orm } = require('./orm.cjs');
+const { Session } = require('./session.cjs');
+const { findState } = require('./sql_state.cjs');
+const { nowMs } = require('./time.cjs');
 
 /** @typedef {{generation: () => Promise<number>, holder: string}} Handle */
 /** @typedef {(client: any) => unknown} Block */
@@ -15,34 +18,34 @@ const NOT_BEGUN = 'FE003';
 const GUARD_LOST = 'FE006';
 // No fence for this name, a lost guard, no schema, no function.
 const NOT_INSTALLED = ['FE005', GUARD_LOST, '3F000', '42883'];
-// Each function takes the names of its kind, and then the generation and the holder.
-const KINDS = {
-  lease: { begin: 'begin_term', pass: 'pass', flag: '--lease' },
-  lock: { begin: 'begin_lock', pass: 'pass_lock', flag: '--group' },
-  shard: { begin: 'begin_shard', pass: 'pass_shard', flag: '--group' },
-};
-const SWALLOWED = 'the transaction was rolled back, because the block of fenced() ignored an SQL error: ' +
-  'await each query, and rethrow its error or roll back to a savepoint';
-const ENDED = 'the block of fenced() ended the transaction itself: remove its COMMIT or ROLLBACK, and throw to roll back';
+// The begin step could not set its isolation level, or its mark is still there.
+const IN_OUTER_TRANSACTION = ['25001', '22P02'];
+const OUTER_TRANSACTION = 'call fencedWith() outside any transaction, and pass the ORM itself: inside its block, use tx';
+// A successor waits a second before it terminates a transaction, so a quicker one need not ask again.
+const CONFIRM_AFTER_MS = 500;
 
 class Fence {
   #handle;
-  #kind;
-  #names;
+  #sql;
   #isFake;
+  #confirm;
   #begun = false;
+  /** @type {Promise<unknown> | undefined} settles when an ORM's begin step has ended */
+  #beginning;
 
   /**
+   * A fake sends none of the fence's statements, and makes all other checks.
    * @param {Handle} handle
-   * @param {keyof typeof KINDS} kind
+   * @param {import('./fence_sql.cjs').Kind} kind
    * @param {(string | number)[]} names the lease; the group and key; or the group, shard and count
-   * @param {boolean} isFake the handle is from a FakeSidecar
+   * @param {boolean} isFake the handle is from a FakeSidecar, or is a FakeRun
+   * @param {() => Promise<unknown>} confirm rejects with NotHeld after a loss, but not after the program's own stop
    */
-  constructor(handle, kind, names, isFake) {
-    this.#isFake = isFake;
+  constructor(handle, kind, names, isFake, confirm = () => handle.generation()) {
     this.#handle = handle;
-    this.#kind = KINDS[kind];
-    this.#names = names;
+    this.#sql = new FenceSql(kind, names);
+    this.#isFake = isFake;
+    this.#confirm = confirm;
   }
 
   /**
@@ -51,17 +54,17 @@ class Fence {
    */
   async transact(database, block) {
     checkArguments('fenced()', block, {}, []);
-    if (this.#isFake) return this.#handle.generation().then(() => unfenced(database, block));
-    return Session.open(database, async (session) => {
+    return Session.open(database, this.#isFake, async (session) => {
       let committing = false;
       try {
         await this.#enter(session);
         const result = await block(session.client);
         refuseGenerator(result);
         // This also finds a terminated session while it is still certain that nothing was committed.
-        if ((await session.transactionStatus()) === 'idle') throw new Error(ENDED);
+        await session.checkOpen();
+        if (this.#isFake) await this.#confirm(); // a successor would have terminated the session
         committing = true;
-        if ((await session.client.query('COMMIT')).command !== 'COMMIT') throw new Error(SWALLOWED);
+        await session.commit();
         return result;
       } catch (error) {
         await session.rollBack();
@@ -75,11 +78,12 @@ class Fence {
    * @param {Session} session
    */
   async #enter(session) {
+    if (this.#isFake) return this.#handle.generation().then(() => session.begin());
     if (!this.#begun) await this.#beginTerm(session);
     try {
       await this.#pass(session);
     } catch (error) {
-      if (stateOf(error) !== NOT_BEGUN) throw error;
+      if (!findState(error, NOT_BEGUN)) throw error;
       await session.rollBack();
       await this.#beginTerm(session); // it began in another database
       await this.#pass(session);
@@ -87,55 +91,125 @@ class Fence {
   }
 
   /** @param {Session} session */
-  async #beginTerm({ client }) {
-    // At a higher isolation level, one of two concurrent first calls would fail with 40001.
-    await client.query('BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = 0');
-    await this.#call(client, this.#kind.begin);
-    await client.query('COMMIT');
+  async #beginTerm(session) {
+    await session.begin(FenceSql.BEFORE_BEGIN);
+    await this.#call(session, 'begin');
+    await session.commit();
     this.#begun = true;
   }
 
   /** @param {Session} session */
-  async #pass({ client }) {
-    await client.query('BEGIN');
-    await this.#call(client, this.#kind.pass);
+  async #pass(session) {
+    await session.begin();
+    await this.#call(session, 'pass');
   }
 
   /**
-   * @param {import('./session.cjs').Client} client
-   * @param {string} name of a function in the schema tenure
+   * @param {Session} session
+   * @param {import('./fence_sql.cjs').Step} step
    */
-  async #call(client, name) {
-    const values = [...this.#names, await this.#handle.generation(), this.#handle.holder];
-    try {
-      await client.query(`SELECT tenure.${name}(${values.map((_, index) => `$${index + 1}`).join(', ')})`, values);
-    } catch (cause) {
-      if (!NOT_INSTALLED.includes(stateOf(cause) ?? '')) throw cause;
-      const table = stateOf(cause) === GUARD_LOST ? ' --table TABLE' : '';
-      const command = `tenure fence postgres ${this.#kind.flag} ${this.#names[0]}${table}`;
-      const message = `the fence is not installed: ${Object(cause).message}; run the SQL of \`${command}\` in this database`;
-      throw new SetupError(message, { cause });
+  async #call({ client }, step) {
+    const { text, values } = this.#sql.withParameters(step, await this.#handle.generation(), this.#handle.holder);
+    await client.query(text, values).catch((/** @type {unknown} */ cause) => {
+      throw this.#setupError(cause) ?? cause;
+    });
+  }
+
+  /**
+   * @param {unknown} target the application's ORM
+   * @param {Block} block
+   * @param {unknown} options of the block's transaction
+   */
+  async transactWith(target, block, options) {
+    checkArguments('fencedWith()', block, {}, []);
+    const orm = new Orm(target, options, this.#isFake);
+    if (orm.isTransaction && !this.#isFake) throw new Misuse(OUTER_TRANSACTION);
+    for (let mayBeginAgain = true; ; mayBeginAgain = false) {
+      /** @type {'entering' | 'working' | 'committing'} */
+      let phase = 'entering';
+      try {
+        if (!this.#isFake) await this.#beginTermWith(orm);
+        const generation = await this.#handle.generation();
+        return await orm.transaction(async (tx, execute) => {
+          const enteredMs = nowMs();
+          if (!this.#isFake) await this.#execute(execute, this.#sql.asTexts('pass', generation, this.#handle.holder));
+          phase = 'working';
+          const result = await block(tx);
+          refuseGenerator(result);
+          if (this.#isFake || nowMs() - enteredMs > CONFIRM_AFTER_MS) await this.#confirm();
+          phase = 'committing';
+          return result;
+        });
+      } catch (error) {
+        if (phase === 'entering' && mayBeginAgain && findState(error, NOT_BEGUN)) {
+          this.#begun = false; // it began in another database
+        } else {
+          // An ORM gives a terminated session no certain state, so any early failure may be one.
+          const isOwn = error instanceof Misuse || error instanceof SetupError;
+          throw isOwn ? error : await this.#explain(error, /** @type {string} */ (phase) !== 'committing');
+        }
+      }
     }
+  }
+
+  /**
+   * One caller begins the term, and the others wait without a connection.
+   * @param {Orm} orm
+   */
+  async #beginTermWith(orm) {
+    if (this.#beginning) await this.#beginning;
+    if (this.#begun) return;
+    const begun = this.#handle.generation().then(async (generation) => {
+      const texts = this.#sql.asTexts('begin', generation, this.#handle.holder);
+      await orm.beginStep((_, execute) => this.#execute(execute, texts));
+      this.#begun = true;
+    });
+    this.#beginning = begun.catch(() => {}).then(() => (this.#beginning = undefined));
+    await begun;
+  }
+
+  /**
+   * @param {import('./orm.cjs').Execute} execute
+   * @param {string[]} texts the fence's own statements
+   */
+  async #execute(execute, texts) {
+    try {
+      for (const text of texts) await execute(text);
+    } catch (cause) {
+      if (!findState(cause, ...IN_OUTER_TRANSACTION)) throw this.#setupError(cause) ?? cause;
+      this.#begun = false;
+      throw new Misuse(OUTER_TRANSACTION, { cause });
+    }
+  }
+
+  /** @param {unknown} cause the failure of one of the fence's statements */
+  #setupError(cause) {
+    const found = findState(cause, ...NOT_INSTALLED);
+    if (!found) return undefined;
+    const command = `tenure fence postgres ${this.#sql.subject}${found.state === GUARD_LOST ? ' --table TABLE' : ''}`;
+    return new SetupError(`the fence is not installed: ${found.message}; run the SQL of \`${command}\` in this database`, { cause });
   }
 
   /**
    * The error for the caller.
    * @param {unknown} cause
-   * @param {boolean} cutOff the session ended before its COMMIT was sent
+   * @param {boolean} cutOff the session may have ended, before its COMMIT was sent
    */
   async #explain(cause, cutOff) {
-    if (stateOf(cause) === STALE) {
-      const why = `the database refused the transaction: ${Object(cause).message}`;
+    if (cause instanceof NotHeld) return cause;
+    const stale = findState(cause, STALE);
+    if (stale) {
+      const why = `the database refused the transaction: ${stale.message}`;
       log(why); // eachTerm ignores a NotHeld, and the sidecar may know of no loss
       return new NotHeld(why, { cause });
     }
-    if (!cutOff || cause instanceof NotHeld) return cause;
+    if (!cutOff) return cause;
     return this.#handle.generation().then(() => cause, (loss) =>
       new NotHeld(`the database session ended after a loss: ${loss.message}`, { cause }));
   }
 }
 
 /** @param {NotHeld} error */
-const isRefusal = (error) => stateOf(error.cause) === STALE;
+const isRefusal = (error) => Boolean(findState(error.cause, STALE));
 
 module.exports = { Fence, isRefusal };

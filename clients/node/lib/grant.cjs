@@ -126,13 +126,16 @@ class Grant {
     try {
       for (; ; roundMs = Math.max(roundMs, NEXT_LOG_MS - ANSWER_WITHIN_MS)) {
         signal?.throwIfAborted();
-        const result = await Grant.#attempt(request, Math.min(deadlineMs, nowMs() + roundMs));
+        const untilMs = Math.min(deadlineMs, nowMs() + roundMs);
+        const result = await Grant.#attempt(request, untilMs);
         if (result.grant) return result;
         signal?.throwIfAborted();
         const { answer } = result;
         // A try lasts until the sidecar has proved a silent owner dead.
         const proving = timeoutMs <= 0 && answer.status === 503 && answer.document?.proofMs !== undefined;
-        if (!retry(answer) || (nowMs() >= deadlineMs && !proving)) return result;
+        // A fake has waited for all the time, perhaps by a test's timers.
+        const timedOut = nowMs() >= deadlineMs || (isFake(address) && untilMs === deadlineMs);
+        if (!retry(answer) || (timedOut && !proving)) return result;
         why = answer.why;
         await pause(proving ? RETRY_AFTER_MS : Math.min(RETRY_AFTER_MS, deadlineMs - nowMs()), signal);
       }

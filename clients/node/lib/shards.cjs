@@ -144,6 +144,15 @@ class Shard {
   fenced(database, block) {
     return this.#fence.transact(database, block);
   }
+
+  /**
+   * @param {unknown} orm
+   * @param {import('./fence.cjs').Block} block
+   * @param {unknown} [options]
+   */
+  fencedWith(orm, block, options) {
+    return this.#fence.transactWith(orm, block, options);
+  }
 }
 
 /**

@@ -48,9 +48,13 @@ class Term {
     this.#subject = subject ?? `the lease ${answer.lease}`;
     this.#expectsEnd = expectsEnd;
     this.#answer = answer;
+    const confirm = async () => {
+      const why = await Term.whyLost(this);
+      if (why) throw new NotHeld(why);
+    };
     this.#fence = key
-      ? new Fence(this, 'lock', [answer.document.group, key], grant.isFake)
-      : new Fence(this, 'lease', [answer.lease], grant.isFake);
+      ? new Fence(this, 'lock', [answer.document.group, key], grant.isFake, confirm)
+      : new Fence(this, 'lease', [answer.lease], grant.isFake, confirm);
     this.#isPatient = Boolean(isRun || key);
     this.#tooLate = isRun ? UNCONFIRMED : TOO_LATE;
     if (this.#isPatient) this.#checkExpiryPatiently();
@@ -86,6 +90,15 @@ class Term {
    */
   fenced(database, block) {
     return this.#fence.transact(database, block);
+  }
+
+  /**
+   * @param {unknown} orm
+   * @param {import('./fence.cjs').Block} block
+   * @param {unknown} [options]
+   */
+  fencedWith(orm, block, options) {
+    return this.#fence.transactWith(orm, block, options);
   }
 
   /**

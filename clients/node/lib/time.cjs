@@ -3,6 +3,9 @@
 
 const fs = process.getBuiltinModule('node:fs');
 
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const originalTimers = { setTimeout, clearTimeout };
+
 /** @type {number | undefined} It stays open, so that the clock works without a free descriptor. */
 let uptime;
 const uptimeText = Buffer.alloc(64);
@@ -46,6 +49,30 @@ function unlessAborted(signal, start) {
 }
 
 /**
+ * Calls `elapsed` after `ms`. If a test has replaced the timers, the first of the two clocks counts,
+ * so a wait ends whether or not the test advances them.
+ * @param {number} ms may be Infinity
+ * @param {() => void} elapsed
+ * @param {{ref?: boolean}} options without `ref`, the process may exit meanwhile
+ * @returns {() => void} cancels it
+ */
+function after(ms, elapsed, { ref = true } = {}) {
+  const clocks = setTimeout === originalTimers.setTimeout ? [originalTimers] : [originalTimers, { setTimeout, clearTimeout }];
+  const fire = () => {
+    cancel();
+    if (ms > LONGEST_TIMER_MS) cancel = after(ms - LONGEST_TIMER_MS, elapsed, { ref });
+    else elapsed();
+  };
+  const stops = clocks.map(({ setTimeout: start, clearTimeout: stop }) => {
+    const timer = start(fire, Math.max(0, Math.min(ms, LONGEST_TIMER_MS)));
+    if (!ref) timer.unref?.();
+    return () => stop(timer);
+  });
+  let cancel = () => stops.forEach((stop) => stop());
+  return () => cancel();
+}
+
+/**
  * Resolves after `ms`, or when the signal is aborted.
  * @param {number} ms
  * @param {AbortSignal} [signal]
@@ -53,9 +80,9 @@ function unlessAborted(signal, start) {
  */
 function pause(ms, signal) {
   return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(forget()), Math.max(0, ms));
-    const forget = onAbort(signal, () => resolve(clearTimeout(timer)));
+    const cancel = after(ms, () => resolve(forget()));
+    const forget = onAbort(signal, () => resolve(cancel()));
   });
 }
 
-module.exports = { nowMs, onAbort, pause, unlessAborted };
+module.exports = { after, nowMs, onAbort, pause, unlessAborted };
