@@ -17,13 +17,8 @@ const { Term } = require('./lib/term.cjs');
 
 /** @typedef {import('./lib/reader.cjs').Options} Options */
 
-/**
- * @template T
- * @param {string} lease
- * @param {(term: Term) => T | Promise<T>} work
- * @param {Options & {release?: boolean}} [options]
- */
-const held = async (lease, work, options) => new Reader(lease).held(work, options);
+/** @type {(lease: string, ...given: unknown[]) => Promise<unknown>} */
+const held = async (lease, ...given) => new Reader(lease).held(...given);
 
 /** @type {(lease: string, work: (term: Term) => unknown, options?: Options) => Promise<void>} */
 const eachTerm = async (lease, work, options) => new Reader(lease).eachTerm(work, options);

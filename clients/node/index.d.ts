@@ -1,3 +1,5 @@
+/// <reference lib="esnext.disposable" />
+
 /** Thrown where there is no authority to write; the message says why. */
 export class NotHeld extends Error {}
 
@@ -114,6 +116,10 @@ export class Term implements Handle {
   readonly signal: AbortSignal;
   /** Ends the term; the pod keeps the lease for some seconds. `held` does so after `work`. */
   leave(): void;
+  /** Ends the term as `held` does after `work` has returned, without waiting for the sidecar. */
+  [Symbol.dispose](): void;
+  /** Ends the term as `held` does after `work` has returned. */
+  [Symbol.asyncDispose](): Promise<void>;
   /** See {@link Handle.fenced}. */
   fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
   /** See {@link Handle.fencedWith}. */
@@ -181,6 +187,8 @@ export class FakeSidecar {
   lose(name?: string): void;
   /** Removes the fake. Its open handles are lost, and its waiting calls fail. */
   close(): void;
+  /** Calls `close`. */
+  [Symbol.dispose](): void;
 }
 
 /** A lock that this caller holds. A lock that ended stays ended. */
@@ -193,6 +201,10 @@ export class Lock implements LockHandle {
   readonly key: string;
   /** Aborted when the lock is lost or unlocked; its reason is a NotHeld. */
   readonly signal: AbortSignal;
+  /** Unlocks. Rejects with NotHeld if the lock was lost, unless one of its calls has done so. */
+  [Symbol.asyncDispose](): Promise<void>;
+  /** The same without waiting: the key is free a moment later, and only a known loss throws. */
+  [Symbol.dispose](): void;
   /** See {@link Handle.fenced}. */
   fenced<D extends Database, T>(database: D, block: (client: ClientOf<D>) => T | Promise<T>): Promise<T>;
   /** See {@link Handle.fencedWith}. */
@@ -303,6 +315,8 @@ export class Reader {
    * have this lease.
    */
   held<T>(work: (term: Term) => T | Promise<T>, options?: TermOptions): Promise<T>;
+  /** Without `work`, it resolves to the term, for `await using`. The sidecar then learns of no failure. */
+  held(options?: TermOptions): Promise<Term>;
   /**
    * Waits for the lease, calls `work`, and repeats until `signal` is aborted; then it
    * resolves. An error from `work` ends the loop, unless it is NotHeld or the lease is no
@@ -321,6 +335,8 @@ export function held<T>(
   work: (term: Term) => T | Promise<T>,
   options?: TermOptions,
 ): Promise<T>;
+/** new Reader(lease).held(options) */
+export function held(lease: string, options?: TermOptions): Promise<Term>;
 /** new Reader(lease).eachTerm(work, options) */
 export function eachTerm(
   lease: string,
@@ -380,6 +396,8 @@ export function lock<T>(
   work: (lock: Lock) => T | Promise<T>,
   options?: LockOptions,
 ): Promise<T>;
+/** Without `work`, it resolves to the lock, for `await using`. */
+export function lock(key: string, options?: LockOptions): Promise<Lock>;
 /**
  * Calls `work` for each of the group's `count` shards that this pod gets. `work` should run
  * until `shard.signal` is aborted; otherwise it is restarted with back-off. When `signal` is

@@ -146,7 +146,10 @@ def test_a_bundled_program_gets_its_generation(project, false, form):
 @pytest.mark.parametrize("wrong,named", [
     ("lock('a', () => {}, { holdAtLeast: 1 })", "holdAtLeastMs"),
     ("lock('a', () => {}, 5000)", "timeoutMs"),
-    ("lock('a', { holdAtLeastMs: 1 })", "function"),
+    ("lock('a', { holdAtLeast: 1 })", "holdAtLeastMs"),
+    ("lock('a', Promise.resolve())", "function"),
+    ("lock('a', undefined)", "function"),
+    ("lock('a', { timeoutMs: 1 }, () => {})", "function"),
     ("once('a', () => {}, { timeout: 1 })", "timeoutMs"),
     ("shards(1, () => {}, { socket: 'a' })", "controlSocket"),
     ("eachTerm('', () => {}, { timeoutMs: 1 })", "signal"),

@@ -89,6 +89,25 @@ function checkArguments(caller, work, options, known) {
   checkOptions(caller, options, known);
 }
 
+/**
+ * The arguments of a call whose work is optional, because `using` can end its handle.
+ * @param {string} caller
+ * @param {any[]} given the work and its options, or at most the options
+ * @param {(keyof typeof TYPES)[]} known
+ * @returns {{work?: (handle: any) => unknown, options: any}}
+ */
+function optionalWork(caller, given, known) {
+  // Anything else, such as the result of calling the work, would leave a handle that nobody ends.
+  if (!given.length || (given.length === 1 && Object.prototype.toString.call(given[0]) === '[object Object]')) {
+    const [options = {}] = given;
+    checkOptions(caller, options, known);
+    return { options };
+  }
+  const [work, options = {}] = given;
+  checkArguments(caller, work, options, known);
+  return { work, options };
+}
+
 /** @param {unknown} key */
 function checkKey(key) {
   if (typeof key !== 'string' || !key || key.length > LONGEST_KEY || LONE_SURROGATE.test(key)) {
@@ -106,4 +125,4 @@ function checkKeyBytes(key) {
   if (bytes > LONGEST_KEY) throw new RangeError(`the key must be 1 to ${LONGEST_KEY} bytes of UTF-8, not ${bytes}`);
 }
 
-module.exports = { LONGEST_KEY, checkArguments, checkKey, checkKeyBytes, checkOptions, checkType, refuseGenerator };
+module.exports = { LONGEST_KEY, checkArguments, checkKey, checkKeyBytes, checkOptions, checkType, optionalWork, refuseGenerator };

@@ -99,6 +99,10 @@ class FakeSidecar {
     installed.splice(installed.indexOf(this.#server), 1);
     this.#server.settle();
   }
+
+  [Symbol.dispose]() {
+    this.close();
+  }
 }
 
 /** The installed fake, or a new one. It lasts until all its users have closed it. */

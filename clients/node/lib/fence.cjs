@@ -154,7 +154,7 @@ class Fence {
 
   /**
    * One caller begins the term, and the others wait without a connection.
-   * @param {Orm} orm
+   * @param {import('./orm.cjs').Orm} orm
    */
   async #beginTermWith(orm) {
     if (this.#beginning) await this.#beginning;

@@ -145,4 +145,6 @@ function ignoreConnectionErrors(tx) {
   return () => failed || client.off('error', listener);
 }
 
-module.exports = { Misuse, Orm, isOrm };
+exports.Misuse = Misuse;
+exports.Orm = Orm;
+exports.isOrm = isOrm;

@@ -32,6 +32,8 @@ function isFromLoss(error) {
   for (const each of causes) {
     if (each instanceof NotHeld) {
       if (!(each instanceof Busy || isRefusal(each))) return true;
+    } else if (each instanceof SuppressedError) {
+      causes.add(each.error).add(each.suppressed);
     } else if (each instanceof Error) {
       for (const cause of [each.cause, ...(each instanceof AggregateError ? each.errors : [])]) causes.add(cause);
     }

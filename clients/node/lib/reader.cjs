@@ -2,7 +2,7 @@
 'use strict';
 
 const timers = process.getBuiltinModule('node:timers/promises');
-const { checkArguments, checkOptions, checkType } = require('./arguments.cjs');
+const { checkArguments, checkOptions, checkType, optionalWork } = require('./arguments.cjs');
 const { Claim, NotHeld, SetupError, msLeft } = require('./claim.cjs');
 const { Cues } = require('./cues.cjs');
 const { Grant, targetOf } = require('./grant.cjs');
@@ -35,28 +35,19 @@ class Reader {
     this.#sidecar = new Sidecar(lease, address);
   }
 
-  /**
-   * @template T
-   * @param {(term: Term) => T | Promise<T>} work
-   * @param {Options & {release?: boolean}} options
-   * @returns {Promise<T>}
-   */
-  async held(work, options = {}) {
-    checkArguments('held()', work, options, ['timeoutMs', 'signal', 'release']);
-    return this.#hold(options, (term) => {
-      if (!options.release) Term.leaveOnExit(term);
-      return work(term);
-    });
+  /** @param {unknown[]} given */
+  async held(...given) {
+    const { work, options } = optionalWork('held()', given, ['timeoutMs', 'signal', 'release']);
+    const term = await this.#begin(options);
+    if (!options.release) Term.leaveOnExit(term);
+    return work ? this.#hold(term, work) : term;
   }
 
   /**
-   * @template T
-   * @param {Options & {release?: boolean}} options
-   * @param {(term: Term) => T | Promise<T>} work
-   * @returns {Promise<T>}
+   * @param {Term} term
+   * @param {(term: Term) => unknown} work
    */
-  async #hold({ timeoutMs = Infinity, signal, release = false }, work) {
-    const term = await this.#begin(Number(timeoutMs), signal);
+  async #hold(term, work) {
     let failed = false;
     try {
       return await work(term);
@@ -64,7 +55,7 @@ class Reader {
       failed = true;
       throw error;
     } finally {
-      await Term.close(term, { release: release || signal?.aborted, failed });
+      await Term.close(term, { failed });
     }
   }
 
@@ -90,7 +81,7 @@ class Reader {
     while (!signal?.aborted) {
       try {
         await timers.setTimeout(Math.max(0, nextMs - nowMs()), undefined, { signal });
-        await this.#hold({ signal }, run);
+        await this.#hold(await this.#begin({ signal }), run);
       } catch (error) {
         if (!(error instanceof NotHeld || signal?.aborted)) throw error;
       }
@@ -120,11 +111,8 @@ class Reader {
     }
   }
 
-  /**
-   * @param {number} timeoutMs
-   * @param {AbortSignal} [signal]
-   */
-  async #begin(timeoutMs, signal) {
+  /** @param {Options & {release?: boolean}} options */
+  async #begin({ timeoutMs = Infinity, signal, release }) {
     const lease = this.#sidecar.lease ?? '';
     const { grant, answer } = await Grant.acquire({
       address: this.#sidecar.address,
@@ -133,12 +121,12 @@ class Reader {
       retry: mayBeGranted,
       inspection: leaseInspection(lease),
       subject: `the lease ${lease}`.trim(),
-      timeoutMs,
+      timeoutMs: Number(timeoutMs),
       signal,
     });
-    if (grant) return new Term({ grant }, answer, signal);
+    if (grant) return new Term({ grant, releases: () => Boolean(release || signal?.aborted) }, answer, signal);
     const remedy = answer.reason === 'standby' ? '; wait longer, or move the lease with `tenure hand-over`' : '';
-    throw new NotHeld(`not held within ${timeoutMs} ms: ${answer.why}${remedy}`);
+    throw new NotHeld(`not held within ${Number(timeoutMs)} ms: ${answer.why}${remedy}`);
   }
 }
 

@@ -11,9 +11,10 @@ const { nowMs, onAbort, unlessAborted } = require('./time.cjs');
 /**
  * With `callerUnlocks`, the grant outlasts the term. `observe` gets the answer to each poll of the grant.
  * `subject` names it in the log, unless `expectsEnd` says that the caller has asked for its end. `key` is
- * that of a lock or of a run by key.
+ * that of a lock or of a run by key. `releases` tells whether its end frees the lease at once.
  * @typedef {{grant: import('./grant.cjs').Grant, callerUnlocks?: boolean, subject?: string,
- *   key?: string, isRun?: boolean, expectsEnd?: () => boolean, observe?: (answer: Answer) => void}} Source
+ *   key?: string, isRun?: boolean, expectsEnd?: () => boolean, observe?: (answer: Answer) => void,
+ *   releases?: () => boolean}} Source
  */
 
 const STALLED_MS = 100; // a timer that is this late means that the loop was blocked
@@ -23,6 +24,7 @@ const UNCONFIRMED = `${TOO_LATE}: the sidecar did not confirm the run`;
 class Term {
   #grant;
   #callerUnlocks;
+  #releases;
   #subject;
   #expectsEnd;
   #isPatient; // a run or a lock outlasts a blocked loop
@@ -42,9 +44,10 @@ class Term {
    * @param {Answer} answer
    * @param {AbortSignal} [signal] ends the term
    */
-  constructor({ grant, callerUnlocks, subject, key, isRun, expectsEnd, observe }, answer, signal) {
+  constructor({ grant, callerUnlocks, subject, key, isRun, expectsEnd, observe, releases }, answer, signal) {
     this.#grant = grant;
     this.#callerUnlocks = callerUnlocks;
+    this.#releases = releases;
     this.#subject = subject ?? `the lease ${answer.lease}`;
     this.#expectsEnd = expectsEnd;
     this.#answer = answer;
@@ -112,7 +115,23 @@ class Term {
   }
 
   leave() {
+    Term.close(this, { release: false });
+  }
+
+  [Symbol.dispose]() {
     Term.close(this, {});
+  }
+
+  [Symbol.asyncDispose]() {
+    return Term.close(this, {});
+  }
+
+  /**
+   * @param {Term} term
+   * @returns {string} '' unless a loss is known already
+   */
+  static knownLoss(term) {
+    return term.#lost;
   }
 
   /**
@@ -120,7 +139,7 @@ class Term {
    * @param {Term} term
    * @param {{release?: boolean | undefined, failed?: boolean}} how `release` frees the lease at once
    */
-  static async close(term, { release, failed = false }) {
+  static async close(term, { release = term.#releases?.(), failed = false }) {
     term.#end('this term was left');
     if (!term.#callerUnlocks) await (release ? term.#grant.close() : term.#grant.leave(failed));
   }
