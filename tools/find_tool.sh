@@ -6,6 +6,7 @@
 #   tools/find_tool.sh shedlock|shedlock5   (shedlock-core.jar, with slf4j-api.jar beside it)
 #   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
 #   tools/find_tool.sh postgres13|...|postgres17|mysql8|mysql84|flyway|knex|supercronic
+#   tools/find_tool.sh prisma7|prisma8
 # Helm and actionlint are taken from PATH if they are there. The other linters
 # are always the pinned versions, because their rules change between releases.
 set -euo pipefail
@@ -38,6 +39,15 @@ case $tool in
   # Debian's node-pg can be installed only beside Debian's own Node.js.
   node-pg) installer=npm program=node_modules/pg packages=(pg@8.23.1) ;;
   node-mysql2) installer=npm program=node_modules/mysql2 packages=(mysql2@3.27.0) ;;
+  prisma7) # with Drizzle, TypeORM and Vitest beside it
+    installer=npm program=node_modules/prisma
+    packages=({prisma,@prisma/client,@prisma/adapter-pg}@7.10.1 drizzle-orm@0.45.4 typeorm@1.1.4
+      vitest@5.1.2 {pg,@types/pg}@8.23.1 @types/node@26.6.13)
+    ;;
+  prisma8)
+    installer=npm program=node_modules/prisma
+    packages=(prisma@8.0.2 @prisma/orm-postgres@8.0.1 {pg,@types/pg}@8.23.1 @types/node@26.6.13)
+    ;;
   knex) # with Drizzle beside it
     installer=npm program=node_modules/knex
     packages=(knex@3.3.0 pg@8.23.1 dotenv@18.0.10 drizzle-orm@0.45.4 postgres@4.4.0)
@@ -64,7 +74,7 @@ case $tool in
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
       "postgres13 to 18, mysql8, mysql84, flyway, knex, shedlock, shedlock5, hikari, node-pg," \
-      "node-mysql2, supercronic or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
+      "node-mysql2, prisma7, prisma8, supercronic or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;
 esac

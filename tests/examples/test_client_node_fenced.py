@@ -1,10 +1,10 @@
-"""clients/node: fenced(), with node-postgres, a real PostgreSQL and a real sidecar."""
+"""clients/node: fenced() and fencedWith(), with a real PostgreSQL and a real sidecar."""
 
 import signal
 
 import node_project
 import pytest
-from node_project import Database, postgres_port  # noqa: F401
+from node_project import ORMS, Database, beside, orm_project, postgres_port  # noqa: F401
 from tests.harness.guarded_writers import Writer, call
 
 pytestmark = [pytest.mark.thorough, pytest.mark.xdist_group("node_fenced")]
@@ -23,11 +23,6 @@ def project(tmp_path_factory):
 @pytest.fixture
 def database(postgres_port):  # noqa: F811
     return Database(postgres_port)
-
-
-def beside(pod, database):
-    sockets = {"TENURE_SOCKET": pod.status_socket, "TENURE_CONTROL_SOCKET": pod.control_socket}
-    return sockets | database.environment
 
 
 @pytest.fixture
@@ -54,8 +49,8 @@ def test_a_stale_handle_gets_not_held_before_its_block(passes, handle):
 
 
 @pytest.mark.parametrize("connection", CONNECTIONS)
-def test_a_failed_block_commits_nothing_and_leaves_the_connection_as_it_was(passes, connection):
-    assert passes("rollsBack", connection)
+def test_a_term_ends_with_its_transaction(passes, connection):
+    assert passes("leavesNoTermInTheSession", connection)
 
 
 @pytest.mark.ci
@@ -66,18 +61,15 @@ def test_a_session_that_a_successor_terminates_gives_not_held(passes, connection
 
 
 @pytest.mark.parametrize("check", [
-    "staleFromTheStartOrInTheBlock", "unlocked", "terminatedWhileHeld", "failedCommit",
-    "notInstalled", "inTransaction", "nestedAndConcurrent", "wrongArguments",
+    "staleFromTheStartOrInTheBlock", "terminatedWhileHeld", "failedCommit",
+    "notInstalled", "inTransaction",
 ])  # fmt: skip
 def test_each_failure_has_its_error(passes, check):
     assert passes(check)
 
 
-@pytest.mark.parametrize(
-    "check", ["draining", "concurrentOnAPool", "beginsDespiteAStatementTimeout"]
-)
-def test_a_current_holder_can_write(passes, check):
-    assert passes(check)
+def test_a_takeover_outlasts_a_statement_timeout(passes):
+    assert passes("beginsDespiteAStatementTimeout")
 
 
 def test_the_term_begins_once_in_each_database(passes, postgres_port):  # noqa: F811
@@ -86,16 +78,18 @@ def test_the_term_begins_once_in_each_database(passes, postgres_port):  # noqa: 
 
 
 @pytest.mark.parametrize(("mode", "settled"), [("fenced", "100"), ("unfenced", "1")])
+@pytest.mark.parametrize("orm", ["pg", *ORMS])
 def test_a_frozen_holder_overwrites_its_successor_only_without_the_fence(
-    project, database, member, started, mode, settled
+    orm, request, postgres_port, member, started, mode, settled  # noqa: F811
 ):
-    if mode == "unfenced":
-        database.sql("ALTER TABLE account DISABLE TRIGGER USER")
+    database = Database(postgres_port, guarded=False)
+    project = request.getfixturevalue("project" if orm == "pg" else "orm_project")
+    program = "paused.mjs" if orm == "pg" else "orms/paused.mjs"
     pod = member("one")
 
     def read(amount, sidecar):
-        environment = beside(sidecar, database)
-        started.append(made := Writer(["node", "paused.mjs", mode, amount], project, environment))
+        environment = beside(sidecar, database) | {"ORM": orm}
+        started.append(made := Writer(["node", program, mode, amount], project, environment))
         assert made.hear(120) == "read"
         return made
 

@@ -29,12 +29,13 @@ tenure.schedule("bill", "@every 1s", write)
 NODE_JOB = """
 import pg from 'pg';
 import { FakeRun, schedule } from 'tenure';
-const job = (database) => (run) => run.fenced(database, (sql) => sql.query('SQL'));
+const pool = new pg.Pool();
+const job = (text) => (run) => run.fenced(pool, (sql) => sql.query(text));
 const runs = [0, 1, 2].map(() => new FakeRun(new Date()));
 runs[2].lose();
-const outcomes = runs.map((run, i) => run.fire(job(i === 1 ? {} : { query() {} })));
+const outcomes = runs.map((run, i) => run.fire(job(`SELECT 1 / ${i - 1}`)));
 console.log((await Promise.all(outcomes)).map((each) => each.status).join(' '));
-await schedule('bill', '@every 1s', job(new pg.Pool()));
+await schedule('bill', '@every 1s', job('SQL'));
 """
 GO_JOB = """package main
 import ("context"; "database/sql"; "fmt"; "time"; _ "github.com/lib/pq"; "tenure.dev/tenure")

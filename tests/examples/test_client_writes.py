@@ -92,8 +92,7 @@ def build(variant, folder, database, heading):
     if variant == "node":
         need("npm", what="the program for node")
         (folder / "package.json").write_text("{}")
-        orm = ["sequelize@6.37.8"] if "from 'sequelize'" in code else []
-        call("npm", "install", "--no-audit", "--install-links", "pg@8.23.1", *orm,
+        call("npm", "install", "--no-audit", "--install-links", "pg@8.23.1",
              CLIENTS / "node", folder=folder)  # fmt: skip
         return ["node", name]
     if variant == "go":
@@ -160,7 +159,7 @@ def settled(database):
 
 @pytest.mark.parametrize(
     ("variant", "heading"),
-    [("cpp", "Lock a key"), ("shedlock", "Lock a key"), ("node", "With an ORM")],
+    [("cpp", "Lock a key"), ("shedlock", "Lock a key")],
 )
 def test_the_lock_program_loses_no_update_and_a_stale_one_is_refused(
     variant, heading, database, group_environment, tmp_path

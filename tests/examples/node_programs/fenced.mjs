@@ -1,10 +1,10 @@
-// Checks of fenced(), each in a database from node_project.py: node fenced.mjs NAME [ARGUMENT...]
+// Checks of fenced() that need the fence, each in a database from node_project.py: node fenced.mjs NAME [ARGUMENT...]
 import assert from 'node:assert/strict';
 import { EventEmitter, once as event } from 'node:events';
 import pg from 'pg';
-import { NotHeld, SetupError, held, lock, once, shards } from 'tenure';
+import { NotHeld, SetupError, held, lock } from 'tenure';
+import { HANDLES, KEY, connect } from './handles.mjs';
 
-const KEY = "it's ü";
 const ADD = 'UPDATE account SET settled = settled + 1';
 const LATER = Number.MAX_SAFE_INTEGER;
 
@@ -14,32 +14,8 @@ const settled = () => value('SELECT settled FROM account');
 const add = (sql) => sql.query(ADD);
 const never = () => assert.fail('the block ran');
 
-async function connect(kind, settings = {}) {
-  if (kind === 'Pool') return new pg.Pool({ max: 1, ...settings });
-  if (kind === 'PoolClient') return new pg.Pool(settings).connect();
-  const client = new pg.Client(settings);
-  await client.connect();
-  return client;
-}
-
-/** Calls `work` with a handle of that kind. */
-const HANDLES = {
-  term: (work) => held('job', work),
-  run: (work) => once('r1', work),
-  runByKey: (work) => once('r1', work, { key: KEY }),
-  lock: (work) => lock(KEY, work),
-  async shard(work) {
-    const stop = new AbortController();
-    let result;
-    await shards(2, async (shard) => {
-      if (shard.number === 1) await (result = work(shard)).catch(() => {}).then(() => stop.abort());
-      else if (!shard.signal.aborted) await event(shard.signal, 'abort');
-    }, { signal: stop.signal });
-    await result;
-  },
-};
 const NAMES = { term: 'job', run: 'job', shard: 'shop:shard:1-of-2' };
-const nameOf = (kind) => NAMES[kind] ?? "shop:lock:it's%20%C3%BC";
+const nameOf = (kind) => NAMES[kind] ?? "shop:lock:it's%20%C3%BC?%20$1%20:a%20%25";
 
 /** Starts a transaction that outlives its lock, as that of a paused holder does. */
 async function outliveLock(database, block) {
@@ -80,37 +56,10 @@ const CHECKS = {
       sql.query("SELECT tenure.pass('job', 1, 'earlier')"))), NotHeld);
   },
 
-  async unlocked() {
-    const left = await lock(KEY, (one) => one);
-    await assert.rejects(left.fenced(admin, never), NotHeld);
-  },
-
-  async draining() {
-    const stop = new AbortController();
-    await shards(1, (shard) => {
-      stop.abort();
-      return event(shard.signal, 'abort').then(() => shard.fenced(admin, add));
-    }, { signal: stop.signal });
-    assert.equal(await settled(), 1);
-  },
-
-  rollsBack: (kind) => lock(KEY, async (one) => {
-    const database = await connect(kind, { statement_timeout: 54321 });
-    const listeners = database.listenerCount('error');
-    const own = new Error('own');
-    const fails = (then, expected) =>
-      assert.rejects(one.fenced(database, (sql) => add(sql).then(() => then(sql))), expected);
-    const raise = (code) => (sql) => sql.query(`DO $$ BEGIN RAISE SQLSTATE '${code}'; END $$`);
-    await fails(() => Promise.reject(own), (error) => error === own);
-    for (const code of ['40001', '42883', 'FE003']) await fails(raise(code), { code });
-    await fails((sql) => raise('22012')(sql).catch(() => {}), /ignored an SQL error/);
-    await fails((sql) => sql.query('ROLLBACK'), /ended the transaction itself/);
-    assert.equal(await settled(), 0);
+  leavesNoTermInTheSession: (kind) => lock(KEY, async (one) => {
+    const database = await connect(kind);
     await one.fenced(database, add);
-    assert.equal(await settled(), 1);
-    assert.equal(await value('SHOW statement_timeout', database), '54321ms');
-    assert.equal(database.listenerCount('error'), listeners);
-    await assert.rejects(add(database), { code: 'FE002' }); // the term has ended with the transaction
+    await assert.rejects(add(database), { code: 'FE002' });
   }),
 
   beginsOnceInEachDatabase: () => lock(KEY, async (one) => {
@@ -191,32 +140,6 @@ const CHECKS = {
     await client.query('ROLLBACK TO kept');
     assert.equal(await value("SELECT to_regclass('note')"), null);
     assert.equal(await value('SELECT count(*) FROM note', client), '1');
-  }),
-
-  nestedAndConcurrent: () => lock(KEY, async (one) => {
-    const client = await connect('Client');
-    const refused = () => assert.rejects(one.fenced(client, never), { name: 'TypeError', message: /pass a Pool/ });
-    await Promise.all([one.fenced(client, (sql) => add(sql).then(refused)), refused()]);
-    assert.equal(await settled(), 1);
-  }),
-
-  concurrentOnAPool: () => lock(KEY, async (one) => {
-    const pool = new pg.Pool({ options: '-c default_transaction_isolation=serializable' });
-    const describe = (sql) => value("SELECT current_setting('transaction_isolation') || txid_current()", sql);
-    const seen = await Promise.all(Array.from({ length: 20 }, () => one.fenced(pool, describe)));
-    assert.equal(new Set(seen.filter((each) => each.startsWith('serializable'))).size, 20);
-    assert.equal(pool.idleCount, pool.totalCount);
-  }),
-
-  wrongArguments: () => lock(KEY, async (one) => {
-    const refused = (database, block, message) => assert.rejects(one.fenced(database, block), { name: 'TypeError', message });
-    const otherDriver = Object.assign(new EventEmitter(), { query: never, connect: never });
-    for (const wrong of [undefined, null, 'postgres:///billing', Promise.resolve(admin), otherDriver]) {
-      await refused(wrong, never, /Client, PoolClient or Pool/);
-    }
-    await refused(new pg.Client(), never, /client\.connect\(\)/);
-    await refused(admin, ADD, /function/);
-    await refused(admin, function* () {}, /generator/);
   }),
 };
 

@@ -28,6 +28,15 @@ schedule('a', '@daily', bill, { timeZone: 'UTC', retries: 1, maxRuntimeMs: 1000 
 (await new FakeRun(new Date(), { attempt: 2 }).fire(bill)).status satisfies string;
 count(new FakeRun('2026-12-27T02:00:00Z'));
 FakeSidecar.install().lose('a');
+{
+  using _fake = FakeSidecar.install();
+  await using one = await lock('a', { timeoutMs: 0 });
+  await using term = await held('a');
+  using other = await lock('b');
+  [one.key, term.lease, other.holder] satisfies string[];
+  // @ts-expect-error The lock has not been awaited.
+  await using _promise = lock('c');
+}
 // @ts-expect-error Only install() makes one.
 new FakeSidecar();
 // @ts-expect-error A duration has its unit in its name.
@@ -37,6 +46,7 @@ const double: RunHandle = {
   id: '2026-12-27', holder: 'test', signal: new AbortController().signal,
   generation: async () => 1,
   fenced: async (database, block) => block(database as never),
+  fencedWith: async (orm, block) => block(orm as never),
   complete() {},
 };
 count(double);
