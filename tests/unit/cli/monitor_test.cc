@@ -102,8 +102,8 @@ TEST(MonitorTest, AShownKeyHasItsOwnTimesAndOthersShareTheirs) {
   runs.earlier = group::DigestOf("mail:2", "a", AtSecond(5));
   const std::vector<admin::LastRuns> all =
       admin::LastRunsOfGroup("web", "shop", {}, runs, {"web/shop/mail:2"});
-  ASSERT_THAT(all, ElementsAre(Field(&LastRuns::key, "mail:*"),
-                               Field(&LastRuns::key, "mail:2")));
+  ASSERT_THAT(all, ElementsAre(Field(&admin::LastRuns::key, "mail:*"),
+                               Field(&admin::LastRuns::key, "mail:2")));
   EXPECT_EQ(all[0].success, AtSecond(9));
   EXPECT_EQ(all[0].failure, std::nullopt);
   EXPECT_EQ(all[1].success, AtSecond(5));
@@ -130,7 +130,8 @@ TEST(MonitorTest, AFailureCountsOnceAndOutlastsItsRecord) {
   admin::FailureHistory history;
   admin::JobSummary job = ScheduleNamed("bill", admin::JobHealth::kOk);
   const auto read = [&](int failed, int succeeded) {
-    job.runs = {{PastRun::Outcome::kFailed, AtSecond(failed), "", "", "", ""}};
+    job.runs = {
+        {admin::PastRun::Outcome::kFailed, AtSecond(failed), "", "", "", ""}};
     job.last_success = AtSecond(succeeded);
     history.Update({job});
     return history.ThirdNewest(job);
