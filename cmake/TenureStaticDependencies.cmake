@@ -90,6 +90,12 @@ if(CMAKE_CROSSCOMPILING)
 endif()
 if(NOT TENURE_SANITIZE)
   set(CMAKE_CXX_LINK_OPTIONS_PIE -static-pie)
+  # conda-forge's libstdc++ refers to these weakly. One that nothing else pulls in would be null.
+  foreach(_name cond_broadcast cond_destroy cond_signal cond_wait create detach getspecific join
+                key_create key_delete mutex_lock mutex_unlock once rwlock_rdlock rwlock_unlock
+                rwlock_wrlock setspecific)
+    target_link_options(tenure_flags INTERFACE "LINKER:--undefined=pthread_${_name}")
+  endforeach()
   # For other architectures CMake would add the folder of the archives. glibc's start
   # of a static program allows no such path, and crashes.
   set(CMAKE_SKIP_RPATH ON)
