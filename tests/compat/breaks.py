@@ -75,6 +75,15 @@ BREAKS: list[Break] = [
          "test_a_job_without_a_password_is_refused_and_ends_no_term"),
     step("inject your original manifest again", "integration/test_start_hook.py",
          "test_other_pods_wait_only_for_the_socket"),
+    step("in unit tests, pass a connection", "examples/test_client_python_fake.py",
+         "test_fenced_takes_sqlite", "test_fenced_sends_nothing_to_a_mock"),
+    step("a subtest that needs its parent's", "examples/test_client_go_contract.py",
+         "test_the_fake_serves_subtests_and_parallel_tests"),
+    step("for workers that inherit a handle", "compat/test_earlier_behaviours.py",
+         "test_only_a_forked_worker_of_multiprocessing_keeps_the_lock"),
+    step("delete them. Saved settings files", "unit/config/load_settings_test.cc",
+         "RetiredSettingsThatChangeNothingAreIgnored"),
+    Break("the annotation `tenure.dev/format`", facts=("*: member Lease *.tenure.dev/format",)),
 ]  # fmt: skip
 # Keys in the settings files of any release. Such a file still opens, but loses their values.
 RETIRED_SETTINGS = ("keepLostLocks", "busyUntilProof")
