@@ -1,5 +1,7 @@
 """clients/: an open term counts as work, until it is left or its program falls silent."""
 
+import contextlib
+import resource
 import signal
 import time
 
@@ -157,22 +159,30 @@ def test_a_term_ends_with_its_sidecar(sidecar, scenario, number):
     assert one.say("leave") == "left"
 
 
+@contextlib.contextmanager
+def at_the_limit(address):
+    """Holds as many terms as the sidecar grants."""
+    most = 2048
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with contextlib.ExitStack() as terms:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, 2 * most), hard))
+        terms.callback(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        for _ in range(most):
+            connection = terms.enter_context(http_socket.Connection(address))
+            if (reply := connection.ask("POST", "/v1/term?wait=30s&bind=true")).status != 200:
+                break
+        assert (reply.status, reply.json().get("reason")) == (503, "limit")
+        yield
+
+
 @pytest.mark.ci
 def test_a_caller_beyond_the_limit_waits_and_then_gets_a_grant(sidecar, scenario, hand_over, dev):
     first = sidecar("first", "--absent-lease", "take", **PATIENT)
     first.wait_for("held")
-    holder, others = holder_of(dev), []
-
-    def post(target):
-        return http_socket.ask(first.status_socket, "POST", target)
-
-    while (reply := post("/v1/term?wait=30s")).status == 200:
-        others.append(reply.json()["grant"])
-    assert (reply.status, reply.json()["reason"]) == (503, "limit")
-    caller = scenario(first.status_socket, "block")
-    assert caller.is_silent(3)
-    for grant in others:
-        assert post(f"/v1/unlock?grant={grant}").status == 200
+    holder = holder_of(dev)
+    with at_the_limit(first.status_socket):
+        caller = scenario(first.status_socket, "block")
+        assert caller.is_silent(3)
     assert caller.hear().startswith("began job")
     second = sidecar("second", **PATIENT)
     waiting = scenario(second.status_socket, "block")
