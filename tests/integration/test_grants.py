@@ -351,8 +351,9 @@ def test_any_slot_is_granted(sidecar, granted, request_grant):
 
 def test_a_listener_grants_1024_terms_and_refuses_more_at_once(holder, granted, request_grant):
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    terms = [request_grant(holder.status_socket) for _ in range(1024)]
+    terms = [request_grant(holder.status_socket) for _ in range(1023)]
     assert {term.read() for term in terms} == {(200, None)}
+    assert http_socket.ask(holder.status_socket, "POST", "/v1/term").status == 200  # not bound
     assert request_grant(holder.status_socket).read() == (503, "limit")
     granted(holder.control_socket)
     assert {term.ask().status for term in terms} == {200}

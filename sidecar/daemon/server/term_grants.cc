@@ -17,6 +17,9 @@ namespace {
 using Kind = ControlRequest::Kind;
 using std::chrono::milliseconds;
 
+// On each listener. An unbound grant has no connection that would limit it.
+constexpr int kMaxGrants = 1024;
+
 // The reply to a client that reports the success of a run.
 GrantReply ReplyToSuccess(const std::string& run,
                           const work::Outcome& outcome) {
@@ -63,6 +66,7 @@ struct TermGrants::Grant {
   work::ClientGrant state;
   bool has_timeout;
   WorkRun run;  // `by` is the grant's id.
+  Surface surface = Surface::kStatusUnix;
   std::size_t lease = 0;
   bool any_slot = false;
   Done acquired;
@@ -109,6 +113,16 @@ std::function<void()> TermGrants::Waker() {
 }
 
 void TermGrants::Acquire(const std::string& id, const Call& call, Done done) {
+  if (std::ranges::count_if(grants_, [&call](const auto& one) {
+        return one.second->surface == call.surface;
+      }) >= kMaxGrants) {
+    return Reply(
+        &done,
+        GrantError(
+            503, "limit",
+            "this socket has " + std::to_string(kMaxGrants) +
+                " terms and runs that are open or wait, which is the limit"));
+  }
   const LocalServerOptions& options = composer_->options();
   const work::ClientOptions client{
       call.grant.run,   call.grant.wait,           call.grant.bind,
@@ -116,6 +130,7 @@ void TermGrants::Acquire(const std::string& id, const Call& call, Done done) {
   Grant& grant = *(grants_[id] = std::make_unique<Grant>(
                        client, composer_->now().instant, server_));
   grant.run = {call.grant.run, id};
+  grant.surface = call.surface;
   grant.lease = call.lease.value_or(0);
   grant.any_slot = !call.lease;
   grant.acquired = std::move(done);
