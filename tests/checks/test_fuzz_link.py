@@ -34,7 +34,9 @@ def test_every_source_that_the_targets_call_is_listed(graph):
     assert not missing, f"add these to _more in {fuzz_link.LIST}"
 
 
-@pytest.mark.parametrize("source", ["manifests/check/shared_settings.cc", "exec/process/run_outcome.cc"])
+@pytest.mark.parametrize(
+    "source", ["manifests/check/shared_settings.cc", "exec/process/run_outcome.cc"]
+)
 def test_a_source_that_is_not_listed_is_found(graph, source):
     sources = fuzz_link.listed(tree.ROOT) - {f"sidecar/{source}"}
     assert f"sidecar/{source}" in fuzz_link.missing(tree.ROOT, graph, sources)

@@ -89,16 +89,18 @@ TEST(Notes, AreWithdrawnAtShutdownInOneAttempt) {
 }
 
 TEST(Notes, AreKeptByAHolderThatIsAboutToGrantThem) {
-  AuthorityOptions options = Yielding();
-  options.step_aside_after = seconds(90);
-  Bench bench(options);
+  Bench bench(Yielding());
   bench.Step(Watched{true});
   bench.Acquire();
   bench.Step(Watched{false});
   // The hourly removal is due at renewal 1,801.
   while (bench.core.Snapshot().renewals < 1810) {
-    if (bench.core.Snapshot().renewals == 1795) {
+    const auto renewals = bench.core.Snapshot().renewals;
+    // The application is then expected back until renewal 1,827.
+    if (renewals == 1765 || renewals == 1790) {
       bench.Step(Asked{bench.now.instant, true});
+    }
+    if (renewals == 1795) {
       bench.server.EditByHand(
           [](LeaseRecord* record) { record->wanted = "standby"; });
     }

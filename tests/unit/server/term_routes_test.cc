@@ -279,12 +279,10 @@ TEST(TermDrain, TimeThatWasPromisedOutlastsTheHandOverTimeout) {
   EXPECT_THAT(scene.TakeLoopRequests(), ElementsAre(HasSubstr("close 41")));
 }
 
-TEST(TermLimits, EachListenerHasAQuarterOfItsConnectionsForTerms) {
-  LocalServerOptions options;
-  options.max_connections = 8;
-  GrantScene scene(options);
+TEST(TermLimits, EachListenerHas1024Terms) {
+  GrantScene scene(LocalServerOptions{});
   scene.Publish(Held(41));
-  scene.Ask("term");
+  for (int i = 1; i < 1024; ++i) scene.Ask("term");
   EXPECT_EQ(scene.Ask("term").Result(), "200");
   EXPECT_EQ(scene.Ask("term").Result(), "503 limit");
   EXPECT_EQ(scene.Ask("term", Surface::kStatusUnix).Result(), "200");
