@@ -44,7 +44,7 @@ def run_junit(java, classes, folder, environment):
 
 def test_the_fake_keeps_the_contract_without_a_fence(java, database, tmp_path):
     environment = NO_SIDECAR | {"JDBC_URL": database.url}
-    assert run_junit(java, ".*ContractTest", tmp_path, environment) == 40
+    assert run_junit(java, ".*ContractTest", tmp_path, environment) == 41
     assert run_junit(java, ".*FakeSidecarTest", tmp_path, environment) == 8
 
 
@@ -52,7 +52,7 @@ def test_a_real_sidecar_keeps_the_contract(java, database, tmp_path):
     install_fence(database)
     environment = {"JDBC_URL": database.url, "XDG_RUNTIME_DIR": str(tmp_path)}
     real = *java, f"-Dtenure={BINARY}"
-    assert run_junit(real, ".*ContractTest", tmp_path, environment) == 40
+    assert run_junit(real, ".*ContractTest", tmp_path, environment) == 41
 
 
 def test_a_frozen_holder_lands_no_write_through_jpa(java, database, member, tmp_path, started):

@@ -62,7 +62,7 @@ def test_the_fake_isolates_tests_and_accepts_their_transactions_and_timers(proje
 @pytest.mark.parametrize("orm", ORMS)
 def test_an_orm_obeys_the_contract(orm, orm_project, environment, is_fake):
     count = passed("orms/contract.test.mjs", orm_project, environment | {"ORM": orm})
-    assert count == (12 if is_fake else 17)
+    assert count == (14 if is_fake else 19)
 
 
 @pytest.mark.parametrize("orm", ORMS)

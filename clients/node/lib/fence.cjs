@@ -8,7 +8,6 @@ const { log } = require('./log.cjs');
 const { Misuse, Orm } = require('./orm.cjs');
 const { Session } = require('./session.cjs');
 const { findState } = require('./sql_state.cjs');
-const { nowMs } = require('./time.cjs');
 
 /** @typedef {{generation: () => Promise<number>, holder: string}} Handle */
 /** @typedef {(client: any) => unknown} Block */
@@ -21,8 +20,12 @@ const NOT_INSTALLED = ['FE005', GUARD_LOST, '3F000', '42883'];
 // The begin step could not set its isolation level, or its mark is still there.
 const IN_OUTER_TRANSACTION = ['25001', '22P02'];
 const OUTER_TRANSACTION = 'call fencedWith() outside any transaction, and pass the ORM itself: inside its block, use tx';
-// A successor waits a second before it terminates a transaction, so a quicker one need not ask again.
-const CONFIRM_AFTER_MS = 500;
+const FAILED_TRANSACTION = '25P02';
+const SWALLOWED = 'the transaction was rolled back, because the block of fencedWith() ignored an SQL error: ' +
+  'await each query, and rethrow its error or roll back to a savepoint';
+
+/** @type {WeakSet<object>} the transactions of fencedWith, which a fake does not take for a test's own */
+const fencedTransactions = new WeakSet();
 
 class Fence {
   #handle;
@@ -123,7 +126,7 @@ class Fence {
   async transactWith(target, block, options) {
     checkArguments('fencedWith()', block, {}, []);
     const orm = new Orm(target, options, this.#isFake);
-    if (orm.isTransaction && !this.#isFake) throw new Misuse(OUTER_TRANSACTION);
+    if (this.#isFake ? fencedTransactions.has(Object(target)) : orm.isTransaction) throw new Misuse(OUTER_TRANSACTION);
     for (let mayBeginAgain = true; ; mayBeginAgain = false) {
       /** @type {'entering' | 'working' | 'committing'} */
       let phase = 'entering';
@@ -131,12 +134,13 @@ class Fence {
         if (!this.#isFake) await this.#beginTermWith(orm);
         const generation = await this.#handle.generation();
         return await orm.transaction(async (tx, execute) => {
-          const enteredMs = nowMs();
+          fencedTransactions.add(tx);
           if (!this.#isFake) await this.#execute(execute, this.#sql.asTexts('pass', generation, this.#handle.holder));
           phase = 'working';
           const result = await block(tx);
           refuseGenerator(result);
-          if (this.#isFake || nowMs() - enteredMs > CONFIRM_AFTER_MS) await this.#confirm();
+          await checkCommittable(execute);
+          if (this.#isFake) await this.#confirm();
           phase = 'committing';
           return result;
         });
@@ -205,7 +209,20 @@ class Fence {
     }
     if (!cutOff) return cause;
     return this.#handle.generation().then(() => cause, (loss) =>
-      new NotHeld(`the database session ended after a loss: ${loss.message}`, { cause }));
+      new NotHeld(`the transaction failed after a loss: ${loss.message}`, { cause }));
+  }
+}
+
+/**
+ * An ORM takes PostgreSQL's rollback of a failed transaction for a commit. This also finds a
+ * terminated session while it is still certain that nothing was committed.
+ * @param {import('./orm.cjs').Execute} execute
+ */
+async function checkCommittable(execute) {
+  try {
+    await execute('SELECT 1');
+  } catch (cause) {
+    throw findState(cause, FAILED_TRANSACTION) ? new Error(SWALLOWED, { cause }) : cause;
   }
 }
 

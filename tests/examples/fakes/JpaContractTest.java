@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.context.ApplicationContext;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -48,6 +49,17 @@ class JpaContractTest extends Contract {
       SHOP.getBean(AccountRepository.class).flush();
       last.run();
     });
+  }
+
+  @Test
+  void workThatIgnoresAnSqlErrorOrNestsDoesNotSucceed() throws Exception {
+    try (var lock = Tenure.lock("outer")) {
+      assertThrows(DataAccessException.class, () -> settleAnd(lock, () ->
+          assertThrows(DataAccessException.class, () -> JDBC.execute("SELECT 1 / 0"))));
+      assertThrows(IllegalArgumentException.class, () ->
+          settleAnd(lock, () -> SETTLEMENT.settle(lock, 1)));
+    }
+    assertEquals(0, settled());
   }
 
   @ParameterizedTest

@@ -80,6 +80,15 @@ test('only a fake accepts a transaction as the ORM', () => lock(KEY, async (one)
   assert.equal(await settled(), 0);
 }));
 
+test('fencedWith does not nest', () => lock('first', (first) => lock('second', (second) => assert.rejects(
+  first.fencedWith(db, (tx) => second.fencedWith(tx, never)), { name: 'TypeError', message: /outside any transaction/ }))));
+
+test('a block that ignores an SQL error does not succeed', () => lock(KEY, async (one) => {
+  const block = (tx) => add(tx).then(() => execute(tx, 'SELECT 1 / 0')).catch(() => {});
+  await assert.rejects(one.fencedWith(db, block), /ignored an SQL error/);
+  assert.equal(await settled(), 0);
+}));
+
 describe('with the fence', { skip: isFake }, () => {
   const beginLater = (key) => admin.query("SELECT tenure.begin_lock('shop', $1, $2, 'later')", [key, Number.MAX_SAFE_INTEGER]);
   const isStale = (error) => error instanceof NotHeld && /refused the transaction: .*stale generation/.test(error.message);

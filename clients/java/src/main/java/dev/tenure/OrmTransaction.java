@@ -24,6 +24,9 @@ final class OrmTransaction {
         }
       };
 
+  /** Whether this thread is in the work of a call, which is not a test's own transaction. */
+  private static final ThreadLocal<Boolean> WORKING = ThreadLocal.withInitial(() -> false);
+
   private final Handle handle;
   private final FencedResource resource;
   private final Orm orm;
@@ -36,7 +39,7 @@ final class OrmTransaction {
   }
 
   <T, E extends Exception> T run(OrmFunction<T, E> work) throws E, NotHeld {
-    if (!resource.isFake && SpringTransactions.isActive()) {
+    if (resource.isFake ? WORKING.get() : SpringTransactions.isActive()) {
       throw outerTransaction(null);
     }
     try {
@@ -113,11 +116,15 @@ final class OrmTransaction {
           hasWorked = true;
           Runnable allowSuspension = SpringTransactions.forbidSuspension();
           T result;
+          WORKING.set(true);
           try {
             result = work.call();
           } finally {
+            WORKING.remove();
             allowSuspension.run();
           }
+          // It fails if the work has ignored an SQL error. The commit would roll back silently.
+          orm.execute.accept("SELECT 1");
           // After a freeze, NotHeld is better than a commit whose outcome is unknown.
           if (System.nanoTime() - began > ASK_AGAIN_AFTER_MS * 1_000_000) {
             handle.generation();
