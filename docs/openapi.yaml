@@ -389,14 +389,7 @@ paths:
         '200':
           description: Its port, and the sidecar's namespace.
           content:
-            application/json:
-              schema:
-                type: object
-                additionalProperties: false
-                required: [port, namespace]
-                properties:
-                  port: {type: integer}
-                  namespace: {type: string}
+            application/json: {schema: {$ref: '#/components/schemas/Embedded'}}
         default: {$ref: '#/components/responses/Refused'}
   /v1/locks:
     get:
@@ -888,6 +881,13 @@ components:
       required: [decided]
       properties:
         decided: {type: boolean}
+    Embedded:
+      type: object
+      additionalProperties: false
+      required: [port, namespace]
+      properties:
+        port: {type: integer}
+        namespace: {type: string}
     Stopping:
       type: object
       required: [stopping]

@@ -191,6 +191,14 @@ def ask_wrongly(asking, one):
             assert ask_it(one, path, query).status == 400
 
 
+def ask_an_embedded_one(api, process, folder):
+    socket = str(folder / "embedded.sock")
+    listeners = f"--status-socket={socket}", "--control-socket=none", "--no-status-tcp"
+    one = process("embedded", "run", "--embedded", "--no-probe", *listeners)
+    eventually(lambda: "Acquired lease" in one.stderr)
+    assert api.check("GET", "/v1/embedded", ask(socket, "GET", "/v1/embedded")).status == 200
+
+
 def ask_too_often(asking, one):
     watchers = [Connection(one.status_socket) for _ in range(32)]
     for watcher in watchers:
@@ -221,7 +229,7 @@ def ask_a_stuck_one(asking, one):
 
 
 def test_every_answer_is_documented_and_every_documented_one_is_given(
-    api, dev, sidecar
+    api, dev, sidecar, process, tmp_path
 ):
     asking = Asking(api)
     holder = sidecar(
@@ -234,6 +242,7 @@ def test_every_answer_is_documented_and_every_documented_one_is_given(
     use_a_group(asking, *(sidecar(name, "--group=shop", times=()) for name in ("member", "other")))
     ask_wrongly(asking, holder)
     ask_too_often(asking, holder)
+    ask_an_embedded_one(api, process, tmp_path)
 
     # A standby whose application waits, which its holder is told.
     two = sidecar("two")

@@ -54,10 +54,10 @@ def test_idle_readers_do_not_keep_a_renewal_from_a_descriptor(sidecar, dev):
 
 def test_a_low_soft_limit_is_raised_as_far_as_needed(sidecar):
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    one = sidecar("one", "--absent-lease", "take", files=(100, min(hard, 4096)))
+    one = sidecar("one", "--absent-lease", "take", files=(100, hard))
     one.wait_for("held")
     soft, _ = resource.prlimit(one.pid, resource.RLIMIT_NOFILE)
-    assert 1300 < soft < 4096
+    assert min(hard, 9000) <= soft < 10_000
 
 
 def test_too_low_a_limit_is_refused_at_the_start(tmp_path, process):
