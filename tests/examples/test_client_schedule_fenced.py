@@ -62,13 +62,15 @@ import dev.tenure.*;
 import java.time.Instant;
 public class Job {
   public static void main(String[] arguments) throws Exception {
-    ScheduledWork idle = run -> run.fenced(null, sql -> {});
+    var database = java.sql.DriverManager.getConnection(arguments[0]);
+    ScheduledWork idle = run -> run.fenced(database, sql -> {});
+    ScheduledWork failing =
+        run -> run.fenced(database, sql -> sql.createStatement().execute("SELECT 1 / 0"));
     var lost = new FakeRun(Instant.now());
     lost.lose();
     System.out.println((new FakeRun(Instant.now()).fire(idle).status() + " "
-        + new FakeRun(Instant.now()).fire(run -> run.fenced(null, sql -> sql.close())).status()
+        + new FakeRun(Instant.now()).fire(failing).status()
         + " " + lost.fire(idle).status()).toLowerCase());
-    var database = java.sql.DriverManager.getConnection(arguments[0]);
     Tenure.schedule("bill", "@every 1s",
         run -> run.fenced(database, sql -> sql.createStatement().execute("SQL")));
   }
