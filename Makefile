@@ -102,6 +102,7 @@ test-tools:  ## install Helm and Kubernetes, so that no suite is skipped for the
 
 .PHONY: test-builds
 test-builds: test-tools build build-release-$(MACHINE)  ## build what CI's stages need, so that they can run side by side
+	@$(PYTHON) -m tests.harness.releases
 
 .PHONY: core-tests
 core-tests: export TENURE_SIM_SEEDS ?= 1000

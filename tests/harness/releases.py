@@ -69,3 +69,8 @@ def build(what: str = "program") -> pathlib.Path:
 def program() -> pathlib.Path:
     """The last release's `tenure`."""
     return build() / PROGRAM
+
+
+if __name__ == "__main__":
+    with contextlib.suppress(Unavailable):
+        build()

@@ -142,7 +142,7 @@ def test_an_attempt_that_lost_its_lock_stays_beside_a_later_success(
 ) -> None:
     with http_socket.Connection(pod.control_socket) as bound:
         target = "/v1/once?key=export&run=monday&wait=20s&bind=true"
-        bound.send("POST", target, {"Tenure-Keep": "yes"})
+        bound.send("POST", target)
         grant = bound.read().json()["grant"]
         dev.request("DELETE", f"{LEASES.format('default')}/shop.lock.{digest('export')}")
         eventually(lambda: pod.get(f"/v1/grant?grant={grant}").status == 409)
