@@ -6,7 +6,7 @@ const { NotHeld, SetupError } = require('./claim.cjs');
 const { FenceSql } = require('./fence_sql.cjs');
 const { log } = require('./log.cjs');
 const { Misuse, Orm } = require('./orm.cjs');
-const { Session } = require('./session.cjs');
+const { IN_FAILED_TRANSACTION, Session, swallowedIn } = require('./session.cjs');
 const { findState } = require('./sql_state.cjs');
 
 /** @typedef {{generation: () => Promise<number>, holder: string}} Handle */
@@ -20,9 +20,6 @@ const NOT_INSTALLED = ['FE005', GUARD_LOST, '3F000', '42883'];
 // The begin step could not set its isolation level, or its mark is still there.
 const IN_OUTER_TRANSACTION = ['25001', '22P02'];
 const OUTER_TRANSACTION = 'call fencedWith() outside any transaction, and pass the ORM itself: inside its block, use tx';
-const FAILED_TRANSACTION = '25P02';
-const SWALLOWED = 'the transaction was rolled back, because the block of fencedWith() ignored an SQL error: ' +
-  'await each query, and rethrow its error or roll back to a savepoint';
 
 /** @type {WeakSet<object>} the transactions of fencedWith, which a fake does not take for a test's own */
 const fencedTransactions = new WeakSet();
@@ -222,7 +219,7 @@ async function checkCommittable(execute) {
   try {
     await execute('SELECT 1');
   } catch (cause) {
-    throw findState(cause, FAILED_TRANSACTION) ? new Error(SWALLOWED, { cause }) : cause;
+    throw findState(cause, IN_FAILED_TRANSACTION) ? new Error(swallowedIn('fencedWith()'), { cause }) : cause;
   }
 }
 

@@ -9,8 +9,10 @@ const IN_FAILED_TRANSACTION = '25P02';
 const TRANSACTION = { begin: 'BEGIN', undo: 'ROLLBACK', end: 'COMMIT' };
 // Inside a test's own transaction. In SQLite, the outermost savepoint is a transaction.
 const SAVEPOINT = { begin: 'SAVEPOINT tenure', undo: 'ROLLBACK TO tenure; RELEASE tenure', end: 'RELEASE tenure' };
-const SWALLOWED = 'the transaction was rolled back, because the block of fenced() ignored an SQL error: ' +
+/** @param {string} call */
+const swallowedIn = (call) => `the transaction was rolled back, because the block of ${call} ignored an SQL error: ` +
   'await each query, and rethrow its error or roll back to a savepoint';
+const SWALLOWED = swallowedIn('fenced()');
 const ENDED = 'the block of fenced() ended the transaction itself: remove its COMMIT or ROLLBACK, and throw to roll back';
 
 /** @type {WeakSet<object>} */
@@ -154,3 +156,5 @@ class Session {
 }
 
 exports.Session = Session;
+exports.IN_FAILED_TRANSACTION = IN_FAILED_TRANSACTION;
+exports.swallowedIn = swallowedIn;
