@@ -44,7 +44,7 @@ type fakeGrant struct {
 
 type fakeHold struct {
 	grant string
-	until time.Duration
+	until time.Time
 }
 
 // fakeGrants is what a fake sidecar answers. It stands for the only pod of a group, which
@@ -74,7 +74,7 @@ func fakeDuration(text string) time.Duration {
 }
 
 // answer changes nothing if it refuses the request as busy, so that may be repeated.
-func (f *fakeGrants) answer(owner any, path string, fields url.Values, now time.Duration) fakeAnswer {
+func (f *fakeGrants) answer(owner any, path string, fields url.Values, now time.Time) fakeAnswer {
 	if fields.Has("run") && !validRunID.MatchString(fields.Get("run")) {
 		why := "run: expected a run id of 1 to 253 printable characters without spaces"
 		return fakeAnswer{http.StatusBadRequest, object{"error": why}}
@@ -190,19 +190,19 @@ func (f *fakeGrants) isTaken(wanted exclusive) bool {
 	return false
 }
 
-func (f *fakeGrants) lock(owner any, fields url.Values, now time.Duration) fakeAnswer {
+func (f *fakeGrants) lock(owner any, fields url.Values, now time.Time) fakeAnswer {
 	key := fields.Get("key")
 	grant := &fakeGrant{owner: owner, claim: f.groupClaim(), name: key, excludes: exclusive{"key", key, ""}}
 	grant.claim["key"] = key
 	if fields.Has("run") {
 		grant.run = exclusive{"key", key, fields.Get("run")}
 	}
-	if now < f.holds[key].until {
+	if now.Before(f.holds[key].until) {
 		return fakeRefusal("busy", "the key has a hold")
 	}
 	answer := f.add(grant)
 	if id, granted := answer.body["grant"].(string); granted {
-		f.holds[key] = fakeHold{id, now + fakeDuration(fields.Get("holdAtLeast"))}
+		f.holds[key] = fakeHold{id, now.Add(fakeDuration(fields.Get("holdAtLeast")))}
 	}
 	return answer
 }

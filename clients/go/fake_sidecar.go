@@ -176,7 +176,7 @@ func (c fakeConnection) Close() error {
 type fakeRequest struct {
 	path       string
 	fields     url.Values
-	waitsUntil time.Duration
+	waitsUntil time.Time
 	grant      string // once it is granted
 	response   chan []byte
 	gone       chan struct{}
@@ -215,9 +215,9 @@ func (f *FakeSidecar) enqueue(request *fakeRequest, target *url.URL) {
 	if isClosed(request.gone) {
 		return
 	}
-	request.path, request.fields, request.waitsUntil = target.Path, target.Query(), never
+	request.path, request.fields, request.waitsUntil = target.Path, target.Query(), time.Now().Add(never)
 	if request.fields.Has("wait") {
-		request.waitsUntil = sinceBoot() + fakeDuration(request.fields.Get("wait"))
+		request.waitsUntil = time.Now().Add(fakeDuration(request.fields.Get("wait")))
 	}
 	f.waiting = append(f.waiting, request)
 	f.settle()
@@ -274,12 +274,12 @@ func (f *FakeSidecar) settle() {
 
 // respond is false if the request goes on waiting. It needs the lock of fakes.
 func (f *FakeSidecar) respond(request *fakeRequest) bool {
-	now := sinceBoot()
+	now := time.Now() // the clock of the caller's timers, which testing/synctest replaces
 	answer := fakeAnswer{http.StatusNotFound, object{"reason": "lease", "error": "the fake sidecar is closed"}}
 	if !isClosed(f.closed) {
 		answer = f.grants.answer(request, request.path, request.fields, now)
 	}
-	if answer.body["reason"] == "busy" && now < request.waitsUntil {
+	if answer.body["reason"] == "busy" && now.Before(request.waitsUntil) {
 		return false
 	}
 	if request.fields.Has("bind") {
