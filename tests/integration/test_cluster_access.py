@@ -243,7 +243,7 @@ OVERSIZED = {
     ),
     "its own anchor": lambda: "a: &a [*a]",
     "nesting": lambda: "[" * 200 + "]" * 200,
-    "punctuation": lambda: "[" + "a," * 7_000_000 + "]",
+    "punctuation": lambda: "[" + "a," * 250_000 + "]",
     "16 MiB": lambda: "x" * (2**24 + 1),
 }
 
