@@ -6,7 +6,7 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and ccache cannot cache t
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
-# The cross compiler for arm64 is Debian's, which is older.
+# conda-forge's newest cross compiler for arm64 is GCC 15.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND
    NOT CMAKE_CROSSCOMPILING)
   message(FATAL_ERROR "expected GCC 16 or later, found ${CMAKE_CXX_COMPILER_VERSION}. "

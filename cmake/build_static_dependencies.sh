@@ -14,7 +14,7 @@
 # TENURE_DEPS_SANITIZE=thread: a second set, built with ThreadSanitizer, which
 # sees nothing of what is handed over inside a library that was not.
 #
-# TENURE_ARCH=arm64 on another machine: for that architecture, with Debian's cross
+# TENURE_ARCH=arm64 on another machine: for that architecture, with a cross
 # compiler. Debian's own libraries for it are then unpacked into <prefix>/debian:
 # installed, they could push out those of this machine.
 set -euo pipefail
@@ -29,7 +29,8 @@ if [[ "$arch" != "$machine" ]]; then
     echo "make deps: expected ARCH=$machine or ARCH=arm64, found '$arch'" >&2
     exit 64
   }
-  export CC=aarch64-linux-gnu-gcc CXX=aarch64-linux-gnu-g++
+  compilers=$("$here/install_cross_compiler.sh")
+  export CC=$compilers/gcc CXX=$compilers/g++
   cross=(-DCMAKE_TOOLCHAIN_FILE="$here/arm64.cmake")
   libraries+=(libssl-dev libyaml-cpp-dev libsqlite3-dev libabsl-dev libc6-dev)
 fi

@@ -7,6 +7,7 @@
 #   tools/find_tool.sh hikari     (HikariCP.jar, with the MySQL and MariaDB drivers beside it)
 #   tools/find_tool.sh postgres13|...|postgres17|mysql8|mysql84|flyway|knex|supercronic
 #   tools/find_tool.sh prisma7|prisma8
+#   tools/find_tool.sh gcc-arm64   (for cmake/install_cross_compiler.sh)
 # Helm and actionlint are taken from PATH if they are there. The other linters
 # are always the pinned versions, because their rules change between releases.
 set -euo pipefail
@@ -70,11 +71,16 @@ case $tool in
     packages=(com.zaxxer:HikariCP:7.1.0 org.slf4j:slf4j-api:2.0.20
       com.mysql:mysql-connector-j:26.10.0 org.mariadb.jdbc:mariadb-java-client:4.0.0)
     ;;
+  gcc-arm64)
+    installer=micromamba program=bin/aarch64-conda-linux-gnu-gcc
+    packages=(gxx_impl_linux-aarch64=15.2)
+    ;;
   supercronic) installer=go program=supercronic packages=(github.com/aptible/supercronic@v0.2.49) ;;
   *)
     echo "find_tool.sh: expected helm3, helm4, actionlint, ruff, mypy, eslint, tsc," \
       "postgres13 to 18, mysql8, mysql84, flyway, knex, shedlock, shedlock5, hikari, node-pg," \
-      "node-mysql2, prisma7, prisma8, supercronic or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
+      "node-mysql2, prisma7, prisma8, gcc-arm64, supercronic" \
+      "or kubernetes1.29, 1.30 or 1.34, found '$tool'" >&2
     exit 64
     ;;
 esac

@@ -25,7 +25,7 @@ publish=(gh skopeo)
 clang=(clang-19 libclang-rt-19-dev llvm-19)
 release=(dpkg-dev patch help2man zlib1g-dev libzstd-dev bison flex)
 # `make release ARCH=arm64` on another machine, and running the result.
-arm64=(g++-aarch64-linux-gnu qemu-user-static)
+arm64=(binutils-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static)
 # The protected stores of tests/fences: those of CI, and those of `make verify`.
 stores=(postgresql redis-server faketime pgbouncer libpostgresql-jdbc-java
   mariadb-server etcd-server etcd-client)

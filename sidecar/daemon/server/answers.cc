@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <format>
 #include <utility>
 
 #include "sidecar/core/status/holder_text.h"
@@ -209,8 +210,8 @@ void AnswerEmbedded(const BoardView& view, http::Reply* reply) {
     return SetError(404, true, "this sidecar runs without --embedded", reply);
   }
   // The name of a namespace needs no escaping.
-  SetJson(R"({"port":)" + std::to_string(view.embedded_port) +
-              R"(,"namespace":")" + std::string(view.name_space) + "\"}",
+  SetJson(std::format(R"({{"port":{},"namespace":"{}"}})", view.embedded_port,
+                      view.name_space),
           reply);
 }
 
