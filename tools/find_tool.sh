@@ -24,7 +24,7 @@ case $tool in
     command -v actionlint && exit
     installer=micromamba program=bin/actionlint packages=(actionlint=1.7.12)
     ;;
-  ruff | mypy) installer=python3 program=bin/$tool packages=(ruff==0.17.8 mypy==2.5.0) ;;
+  ruff | mypy) installer=python3 program=bin/$tool packages=(ruff==0.17.9 mypy==2.5.0) ;;
   eslint | tsc)
     installer=npm program=node_modules/.bin/$tool
     packages=(eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0
@@ -55,7 +55,7 @@ case $tool in
     ;;
   shedlock)
     installer=mvn program=shedlock-core.jar
-    packages=(net.javacrumbs.shedlock:shedlock-core:7.12.0 org.slf4j:slf4j-api:2.0.20)
+    packages=(net.javacrumbs.shedlock:shedlock-core:7.13.0 org.slf4j:slf4j-api:2.0.20)
     ;;
   shedlock5) # the oldest that clients/shedlock/README.md names
     installer=mvn program=shedlock-core.jar
