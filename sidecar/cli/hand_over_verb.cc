@@ -136,8 +136,8 @@ class HandOverCommand {
   int Withdraw(const std::string& why, int code) {
     const Result<void> ended = client_->RemoveAnnotation(kHandOverAnnotation);
     const std::string rest =
-        ended ? "the handover request was withdrawn; a holder that had begun "
-                "to release continues"
+        ended ? "the handover request was withdrawn; the lease can still move "
+                "if its holder was already releasing it"
               : "to withdraw the handover request: " +
                     client_->RemovalCommand(kHandOverAnnotation);
     return config::Refuse(why.empty() ? rest : why + "; " + rest, code);
