@@ -48,8 +48,7 @@ case ${2:-program} in
     TENURE_TARGET=tenure tools/build.sh release -DTENURE_DEPS_PREFIX="$prefix" \
       -DTENURE_GROUPS=ON -DTENURE_REVISION="$commit"
     strip -o build/release/tenure build/release/sidecar/cli/tenure
-    tools/notices.py build/release "$(dpkg --print-architecture)" \
-      >build/release/third-party-licences.txt
+    tools/notices.py build/release >build/release/third-party-licences.txt
     python3 tools/oci_image.py build/image/tenure.oci.tar --revision "$commit" \
       "$(dpkg --print-architecture)=build/release/tenure"
     ;;
