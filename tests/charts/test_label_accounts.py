@@ -3,7 +3,7 @@
 import pytest
 from cluster import OTHER, PATHS, SHOP
 from tests.harness.control_plane import ApiError
-from tests.harness.manifests import pod_template, workload
+from tests.harness.manifests import container, pod_template, workload
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.validation
@@ -47,3 +47,12 @@ def test_a_workload_whose_account_cannot_label_gets_a_warning(cluster):
     deployment = workload("Deployment", template)
     assert "stranger may not patch pods" in cluster.warnings(deployment, OTHER)
     assert "may not patch pods" not in cluster.warnings(deployment, SHOP)
+
+
+@pytest.mark.injection
+def test_a_workload_that_has_its_own_sidecar_gets_no_warning(cluster):
+    sidecar = container() | {"name": "tenure", "restartPolicy": "Always"}
+    template = pod_template(
+        {"lease": "billing"}, serviceAccountName="stranger", initContainers=[sidecar]
+    )
+    assert "may not patch pods" not in cluster.warnings(workload("Deployment", template), OTHER)

@@ -101,6 +101,8 @@ spec:
     - {apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets]}
   matchConditions:
   - {name: asked, expression: "'tenure.dev/lease' in object.?spec.template.metadata.annotations.orValue({})"}
+  # `sidecar.labelPod` does not change a sidecar that the template already has.
+  - {name: plain, expression: "!object.spec.template.spec.?initContainers.orValue([]).exists(c, c.name == 'tenure')"}
   variables:
   - name: account
     expression: object.spec.template.spec.?serviceAccountName.orValue('default')

@@ -3694,6 +3694,8 @@ spec:
   matchConditions:
   - expression: '''tenure.dev/lease'' in object.?spec.template.metadata.annotations.orValue({})'
     name: asked
+  - expression: '!object.spec.template.spec.?initContainers.orValue([]).exists(c, c.name == ''tenure'')'
+    name: plain
   matchConstraints:
     resourceRules:
     - apiGroups:
