@@ -7,7 +7,6 @@
 #include "sidecar/manifests/inject/replicas.h"
 #include "sidecar/manifests/workload/find_hazards.h"
 #include "sidecar/manifests/workload/hazard.h"
-#include "sidecar/manifests/workload/pod_fields.h"
 #include "sidecar/manifests/workload/process.h"
 #include "sidecar/manifests/workload/subject.h"
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sidecar/exec/probe/probe_verdict.h"
+
 namespace tenure::sim::rollout {
 namespace {
 

@@ -12,7 +12,9 @@
 #include <string>
 
 #include "sidecar/exec/lease/lease_trial.h"
-#include "sidecar/exec/probe/probe_verdict.h"
+#include "sidecar/exec/probe/probe_check.h"
+#include "sidecar/exec/process/command_trial.h"
+#include "sidecar/exec/process/probe_state.h"
 #include "tests/sim/rollout/program.h"
 #include "tests/sim/rollout/sidecar.h"
 #include "tests/sim/rollout/stage.h"
