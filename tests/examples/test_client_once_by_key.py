@@ -212,7 +212,9 @@ def test_a_run_lapses_only_if_the_program_asks(
     assert one.say("return") == "ran a"
     (request,) = requests_to(false, route)
     assert re.findall(r"(?i)tenure-lapse: (\w+)", request) == [header]
-    assert re.findall(r"(?i)tenure-(\w+):", request) == ["Lapse"]
+    # The shell waits for a lease in a series of short requests.
+    repeats = ["Wait"] if (language, route) == ("shell", "/v1/term") else []
+    assert re.findall(r"(?i)tenure-(\w+):", request) == ["Lapse", *repeats]
 
 
 @RUN_ROUTES
