@@ -40,8 +40,10 @@ void Twin::Tick() {
   ready_since_ = readiness_.passed || !manifest.readiness
                      ? std::min(ready_since_, now + 1s)
                      : kNever;
-  finished_ =
-      revision_ == target_ && now - manifest.stated_min_ready >= ready_since_;
+  // A release whose liveness probe ends every start is no good one.
+  finished_ = revision_ == target_ &&
+              now - manifest.stated_min_ready >= ready_since_ &&
+              (!manifest.liveness_delay || program_->listened());
   if (finished_) stage_.Log("twin", "has finished");
 }
 
