@@ -98,6 +98,22 @@ TEST_P(Rollout, OfAGoodReleaseStopsTheWorkBriefly) {
   });
 }
 
+TEST(RollbackOfOneReplica, DuringATrialFinishesOnceTheUnreadyPodIsDeleted) {
+  Cluster cluster(1, {.replicas = 1, .readiness = true});
+  cluster.Deploy(kGood);
+  ASSERT_TRUE(cluster.Finishes(10min));
+  cluster.Deploy(kGood);
+  ASSERT_TRUE(WorksWithin(cluster, 1, 1min));
+  cluster.Run(5s);
+  cluster.RollBack(0);
+  cluster.Run(1min);
+  for (Pod* pod : cluster.controller.pods()) {
+    if (!pod->ready()) pod->Delete();
+  }
+  EXPECT_TRUE(cluster.Finishes(2min)) << cluster.stage.timeline;
+  EXPECT_EQ(cluster.Working(), 0);
+}
+
 TEST_P(Rollout, ThatFailsOnceBesideIdleSidecarsWorksWithinTenSeconds) {
   ForEachRunningWorkload(Probed(), {2, 3}, [](Cluster& cluster) {
     const std::vector<Pod*> old_pods = cluster.controller.pods();
