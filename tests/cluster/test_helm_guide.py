@@ -60,10 +60,11 @@ def test_a_new_chart_is_installed_upgraded_and_rolled_back(reader):
 
     before, deployment = reader.names(), reader.folder(HELM) / "shop/templates/deployment.yaml"
     deployment.write_text(deployment.read_text().replace("daemon off;", "exit at once"))
-    _, upgrade = manual.commands(HELM, ONLY_THE_LEADER)
+    (upgrade,) = manual.commands(HELM, "Upgrade")
     reader.run(f"if {upgrade.strip()} --timeout=40s; then exit 1; fi", HELM)
-    assert reader.leader("shop") in before <= reader.names()
-    assert Traffic(reader, "shop").servers() == {reader.leader("shop")}
+    assert before <= reader.names()
+    traffic = Traffic(reader, "shop")  # the release's second attempt is due about now
+    reader.until(lambda: traffic.servers() == {reader.leader("shop")} <= before)
 
     reader.run("helm rollback shop 1 --wait")
     assert_serves(reader, "1.16.0")
