@@ -60,6 +60,9 @@ class Checker {
   // Called before the server is restored. Each member's replies are then
   // excused for its own lease duration, and runs may be repeated.
   void OnRestore(const Server::Backup& backup);
+  bool WasErased(const std::string& mark) const {
+    return erased_.contains(mark);
+  }
   void OnHoldEnded(const std::string& grant);
   void OnDeleteSent(const group::Object& object, WallTime wall);
   // S20: the owner's clock judges a mark, which then bounds the hold for all.

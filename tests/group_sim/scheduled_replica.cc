@@ -50,6 +50,7 @@ std::vector<const FiringLedger::Attempt*> FiringLedger::AttemptsAt(
 }
 
 FiringLedger::Attempt* FiringLedger::OnBegan(const group::FiringFacts& facts,
+                                             const std::string& mark,
                                              const std::string& member) {
   Checker& checker = world_->checker;
   const std::string firing = FormatSecondsTime(facts.scheduled);
@@ -63,9 +64,11 @@ FiringLedger::Attempt* FiringLedger::OnBegan(const group::FiringFacts& facts,
       })) {
     checker.Fail("undeclared", "nobody had declared " + firing + " by then");
   }
+  // A restore may have erased the attempt while its grant was on the way.
+  const std::int64_t restores = restores_ - (checker.WasErased(mark) ? 1 : 0);
   int earlier = 0;
   for (const Attempt& other : attempts_) {
-    if (other.restores != restores_ || other.scheduled != facts.scheduled) {
+    if (other.restores != restores || other.scheduled != facts.scheduled) {
       continue;
     }
     ++earlier;
@@ -80,7 +83,7 @@ FiringLedger::Attempt* FiringLedger::OnBegan(const group::FiringFacts& facts,
     checker.Fail("truth", "the last success before " + firing + " was none");
   }
   return &attempts_.emplace_back(
-      Attempt{facts.scheduled, now(), member, -1, false, restores_});
+      Attempt{facts.scheduled, now(), member, -1, false, restores});
 }
 
 void FiringLedger::CheckAllDone(const cron::JobSpec& spec, WallTime from,
@@ -143,7 +146,8 @@ void ScheduledReplica::Ask() {
 }
 
 void ScheduledReplica::Begin(const group::Reply& reply) {
-  attempt_ = ledger_->OnBegan(reply.facts.firing, sidecar_->identity());
+  attempt_ = ledger_->OnBegan(reply.facts.firing, reply.facts.holder,
+                              sidecar_->identity());
   work_ = habits_.next_work();
   thread_.In(work_.length, [this, attempt = attempt_] {
     if (attempt_ == attempt) End(work_.code, [this] { Ask(); });

@@ -39,7 +39,8 @@ class FiringLedger {
 
   void OnDeclared(const cron::JobSpec& spec);
   // The result stays valid.
-  Attempt* OnBegan(const group::FiringFacts& facts, const std::string& member);
+  Attempt* OnBegan(const group::FiringFacts& facts, const std::string& mark,
+                   const std::string& member);
   // A restore can repeat a firing.
   void OnRestore() { ++restores_; }
 
