@@ -30,6 +30,8 @@ def start(cluster, pushed, tmp_path):
     def state():
         return cluster.kubectl("get", OUTSIDE, "-o=name").stdout, cluster.admin.read_text()
 
+    # Earlier tests do not wait for the deletion of their namespaces.
+    eventually(lambda: "Terminating" not in cluster.kubectl("get", "namespaces").stdout, 180)
     before = state()
     yield lambda image: subprocess.Popen(
         [sys.executable, "-S", ROOT / "tests/cluster/short_journey.py", image],
