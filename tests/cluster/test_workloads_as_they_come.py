@@ -115,7 +115,13 @@ def test_probes_spare_a_standby_and_a_slow_starter_and_restart_a_broken_command(
         assert second.container("app")["restartCount"] == 0
         shell_in(shop, second, "rm /tmp/index.html")
         until(shop, lambda: second.container("app")["restartCount"] > 0)
-        assert "HTTP status 404" in shop.story()
+        # The kubelet sends a pod's first 25 warnings, and then one every five minutes.
+        # A pod that has waited through the trial has used them up.
+        (third,) = (pod for pod in shop.pods("slow") if pod.name not in (first.name, second.name))
+        until(shop, lambda: shell_in(shop, third, "cat /run/tenure-probe/app.startup"))
+        until(shop, lambda: serves(third))
+        shell_in(shop, third, "rm /tmp/index.html")
+        until(shop, lambda: "HTTP status 404" in shop.story())
 
 
 def test_a_stateful_set_rolls_out_and_the_service_reaches_only_the_command(shop, labelled):
