@@ -47,8 +47,9 @@ if(TENURE_SANITIZE)
     "-fsanitize=${_sanitize}" -fno-sanitize-recover=all)
   target_link_options(tenure_flags INTERFACE "-fsanitize=${_sanitize}")
   if("thread" IN_LIST TENURE_SANITIZE)
-    # Asio's fences are beside its mutexes; TSan sees those.
-    target_compile_options(tenure_flags INTERFACE -Wno-tsan)
+    # Asio's fences are beside its mutexes; TSan sees those. With this instrumentation,
+    # GCC 16 wrongly finds an overrun in cpprestsdk's containerstream.h.
+    target_compile_options(tenure_flags INTERFACE -Wno-tsan -Wno-array-bounds)
   endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release" OR
        CMAKE_BUILD_TYPE STREQUAL "MinSizeRel" OR
