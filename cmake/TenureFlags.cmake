@@ -49,7 +49,8 @@ if(TENURE_SANITIZE)
   if("thread" IN_LIST TENURE_SANITIZE)
     # Asio's fences are beside its mutexes; TSan sees those. With this instrumentation,
     # GCC 16 wrongly finds an overrun in cpprestsdk's containerstream.h.
-    target_compile_options(tenure_flags INTERFACE -Wno-tsan -Wno-array-bounds)
+    target_compile_options(tenure_flags INTERFACE
+      -Wno-tsan -Wno-array-bounds -Wno-stringop-overflow)
   endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release" OR
        CMAKE_BUILD_TYPE STREQUAL "MinSizeRel" OR
