@@ -55,7 +55,7 @@ void Cluster::TakeApiServerDown(Duration time, bool Link::* how) {
 
 void Cluster::FollowAdvice() {
   for (Pod* pod : controller.pods()) {
-    if (!pod->ReportsFailedTrial()) continue;
+    if (!pod->ReportsRevisionAs("failed")) continue;
     stage.Log("OPERATOR", "follows the advice to delete " + pod->name());
     pod->Delete();
   }

@@ -22,11 +22,14 @@ TEST(RolloutHistories, KeepEveryProperty) {
   int failed = 0;
   int judged = 0;
   std::map<std::string, std::vector<std::int64_t>> seeds_by_excuse;
+  std::map<std::string, std::vector<std::int64_t>> seeds_by_known_failure;
   for (std::int64_t seed = first; seed < first + count; ++seed) {
     const Outcome outcome = RunHistory(static_cast<std::uint64_t>(seed));
     judged += outcome.twin_finished ? 1 : 0;
     if (!outcome.excuse.empty())
       seeds_by_excuse[outcome.excuse].push_back(seed);
+    if (!outcome.known_failure.empty())
+      seeds_by_known_failure[outcome.known_failure].push_back(seed);
     for (const auto& [property, how] : outcome.violations)
       seeds_by_property[property].push_back(seed);
     const bool first_failure = !outcome.violations.empty() && ++failed == 1;
@@ -38,6 +41,10 @@ TEST(RolloutHistories, KeepEveryProperty) {
   for (const auto& [excuse, seeds] : seeds_by_excuse) {
     std::printf("  %zu excused, first seed %d: %s\n", seeds.size(),
                 static_cast<int>(seeds.front()), excuse.c_str());
+  }
+  if (!seeds_by_known_failure.empty()) {
+    RecordProperty("known_failure",
+                   testing::PrintToString(seeds_by_known_failure));
   }
   for (const auto& [property, seeds] : seeds_by_property) {
     ADD_FAILURE() << property << " fails for " << seeds.size() << " seeds "

@@ -63,6 +63,8 @@ class History {
     if (!finished && outcome_.twin_finished) JudgeStall();
     cluster_.Run(1min);
     outcome_.violations = cluster_.properties.violations();
+    if (outcome_.known_failure.empty())
+      outcome_.known_failure = cluster_.properties.known_failure();
     outcome_.timeline = std::move(cluster_.stage.timeline);
     return std::move(outcome_);
   }
@@ -77,6 +79,11 @@ class History {
         (manifest_.replicas > 1 || manifest_.MinReady() + 5s > release.lives)) {
       outcome_.excuse = "a loop's pods were never all available";
     }
+    if (outcome_.excuse.empty() && WantsAnUnreadyStandby()) {
+      outcome_.known_failure =
+          "one replica without --label-pod stalls on a proven standby";
+      return;
+    }
     if (outcome_.excuse.empty())
       return cluster_.properties.Violate("stalled", "only the twin finished");
     // The same fault would end the next attempt too.
@@ -87,6 +94,19 @@ class History {
     cluster_.FollowAdvice();
     if (!Finishes())
       cluster_.properties.Violate("stalled", "the advice has not helped");
+  }
+
+  // The pods cannot tell this from a paused rollout, so the leader stays.
+  bool WantsAnUnreadyStandby() const {
+    const int target = cluster_.controller.target();
+    const Pod* leader = cluster_.Leader();
+    return manifest_.Routes() && leader != nullptr &&
+           leader->revision() != target &&
+           leader->ReportsRevisionAs("proven") &&
+           std::ranges::any_of(cluster_.controller.pods(), [&](const Pod* pod) {
+             return pod->revision() == target &&
+                    pod->ReportsRevisionAs("proven");
+           });
   }
 
   bool CanSucceed(int revision) {

@@ -21,6 +21,7 @@ struct Outcome {
   std::map<std::string, std::string> violations;
   bool twin_finished = false;
   std::string excuse;  // why only the twin finished unaided; "": it did not
+  std::string known_failure;  // an open fault of the product; "": none
   std::string timeline;
 };
 

@@ -49,9 +49,9 @@ bool Pod::HasSidecar(const std::string& identity) const {
          sidecars_.back().snapshot().identity == identity;
 }
 
-bool Pod::ReportsFailedTrial() const {
+bool Pod::ReportsRevisionAs(std::string_view state) const {
   return !sidecars_.empty() && sidecars_.back().alive() &&
-         sidecars_.back().snapshot().revision.state == "failed";
+         sidecars_.back().snapshot().revision.state == state;
 }
 
 bool Pod::PassesChecks() const {
@@ -122,6 +122,8 @@ void Pod::BlockContainer(Duration time) {
   Log("cannot run its container for " + Seconds(time));
   blocked_until_ = now() + time;
   if (runs()) {
+    Duration& longest = stage_.release(revision_).longest_killed;
+    longest = std::max(longest, now() - command_->started);
     sidecar().Step(FinishWork{command_->generation, exec_, true, kBySigkill});
     command_.reset();
   }

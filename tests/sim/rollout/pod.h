@@ -10,6 +10,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "sidecar/exec/lease/lease_trial.h"
 #include "sidecar/exec/probe/probe_check.h"
@@ -64,7 +65,7 @@ class Pod {
     return container_.drained && command_->phase == Phase::kRunning;
   }
   bool CanWork() const;
-  bool ReportsFailedTrial() const;
+  bool ReportsRevisionAs(std::string_view state) const;
   int starts() const { return starts_; }
   // Whether this container has run a command before the current one.
   bool runs_again() const { return runs() && starts_ > earlier_starts_ + 1; }

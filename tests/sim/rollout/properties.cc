@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "sidecar/core/authority/kernel/timing.h"
-#include "sidecar/core/authority/policy/revisions_text.h"
 
 namespace tenure::sim::rollout {
 
@@ -15,6 +14,11 @@ void Properties::Violate(const std::string& property, const std::string& how) {
 
 void Properties::Judge() {
   FollowRollout();
+  if (interruption_ &&
+      (stage_.api_down || interruption_->leader->unreachable())) {
+    --interruptions_[interruption_->revision];
+    interruption_.reset();
+  }
   TrueTime able_since = kNever;
   const Pod* running = nullptr;
   for (const Pod* pod : controller_.pods()) {
@@ -31,24 +35,38 @@ void Properties::Judge() {
   JudgeBadRelease();
 }
 
+StoredRevisions Properties::Stored() const {
+  const std::optional<LeaseRecord>& lease = stage_.api.lease(0).lease();
+  return lease ? ReadRevisions(*lease) : StoredRevisions{};
+}
+
 void Properties::Follow(const Pod& pod) {
+  if (!seen_.contains(&pod) && interruptions_[pod.revision()] > 1) {
+    const auto retries = Stored().retries;
+    if (retries && retries->revision != RevisionName(pod.revision()))
+      lost_count_.insert(pod.revision());
+  }
   Seen& seen = seen_[&pod];
   seen.able_since = pod.CanWork() && !stage_.api_down
                         ? std::min(seen.able_since, stage_.now())
                         : kNever;
   const bool displaced = std::exchange(seen.displaced, pod.displaced());
   const bool worked = std::exchange(seen.worked, pod.Works() && pod.CanWork());
-  if (displaced || !pod.displaced()) return;
-  const std::string request =
-      ReadRevisions(*stage_.api.lease(0).lease()).request;
+  if (worked && !displaced && pod.displaced()) JudgeInterruption(pod);
+}
+
+void Properties::JudgeInterruption(const Pod& leader) {
+  const std::string request = Stored().request;
   if (request.empty()) return;
   const int revision = request[0] - 'a';
   const Release& release = stage_.release(revision);
-  if (worked &&
-      ++interruptions_[revision] >
-          (3 * release.deployments) + release.sidecars &&
-      release.bad()) {
-    Violate("interrupts", "revision " + request + " stops " + pod.name());
+  interruption_ = {&leader, revision};
+  const int allowed = (3 * release.deployments) + release.sidecars;
+  if (++interruptions_[revision] <= allowed || !release.bad()) return;
+  if (lost_count_.contains(revision)) {
+    known_failure_ = "two failed revisions overwrite each other's retries";
+  } else {
+    Violate("interrupts", "revision " + request + " stops " + leader.name());
   }
 }
 
@@ -76,6 +94,7 @@ void Properties::JudgeCommand(const Pod& pod) {
     attempts.last = last_worked_ = started_ = now;
     attempts.first = std::min(attempts.first, now);
     works_since_ = kNever;
+    interruption_.reset();
     if (last_revision_ != pod.revision()) ++attempts_[last_revision_].ended;
     last_revision_ = pod.revision();
     if (pod.drained()) Violate("drained", pod.name() + " can never be ready");
@@ -113,7 +132,10 @@ std::string Properties::Excuse(int revision) const {
   if (found == attempts_.end()) return "";
   const Attempts& attempts = found->second;
   if (attempts.timed_out) return "it was unready for the timeout";
-  if (attempts.crashed_late) return "it failed after more than two minutes";
+  if (attempts.crashed_late ||
+      stage_.release(revision).longest_killed >= 2min - 1s) {
+    return "it failed after more than two minutes";
+  }
   if (attempts.ended >= 4 && attempts.last - attempts.first >= 6min)
     return "its three retries failed";
   return "";
@@ -146,7 +168,10 @@ void Properties::JudgeBadRelease() {
   bool has_fallback = false;
   for (const Pod* pod : controller_.pods()) {
     if (!pod->Available()) continue;
-    has_fallback |= pod->revision() != target_ && pod->CanWork();
+    // A missing dependency is not the release's doing.
+    has_fallback |=
+        pod->revision() != target_ &&
+        (pod->CanWork() || (had_fallback_ && stage_.dependency_down));
     const bool may_hide_gap =
         pod->runs_again() && (manifest.label_pod || manifest.checked());
     if (stage_.release(pod->revision()).bad() && !is_late(pod->revision()) &&

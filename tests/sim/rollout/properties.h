@@ -14,16 +14,20 @@
 //             replaces the last old pod that can work, unless it overlaps
 //             another rollout, or a lost node or API server precedes its crash.
 // interrupts  A bad revision stops a working leader three times for each
-//             time it is deployed, and once more for each of its sidecars.
+//             time it is deployed, and once more for each of its sidecars. A
+//             stop during which its node or the API server fails is the
+//             fault's.
 //
 // Thread safety: one thread.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_PROPERTIES_H_
 #define TENURE_TESTS_SIM_ROLLOUT_PROPERTIES_H_
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
+#include "sidecar/core/authority/policy/revisions_text.h"
 #include "tests/sim/rollout/controller.h"
 #include "tests/sim/rollout/stage.h"
 
@@ -42,6 +46,8 @@ class Properties {
   const std::map<std::string, std::string>& violations() const {
     return violations_;
   }
+  // An open fault of the product that has shown; "" if none.
+  const std::string& known_failure() const { return known_failure_; }
   int Interruptions(int revision) { return interruptions_[revision]; }
   // Which limit of trials the revision has reached; "" if none.
   std::string Excuse(int revision) const;
@@ -61,8 +67,15 @@ class Properties {
     bool timed_out = false;
     bool crashed_late = false;
   };
+  // A working leader's, from a revision's request to the next command's start.
+  struct Interruption {
+    const Pod* leader;
+    int revision;
+  };
 
+  StoredRevisions Stored() const;
   void Follow(const Pod& pod);
+  void JudgeInterruption(const Pod& leader);
   void FollowRollout();
   void JudgeIdleness(TrueTime able_since);
   void JudgeCommand(const Pod& pod);
@@ -74,6 +87,9 @@ class Properties {
   std::map<std::string, std::string> violations_;
   std::map<const Pod*, Seen> seen_;
   std::map<int, int> interruptions_;  // by revision
+  std::optional<Interruption> interruption_;
+  std::set<int> lost_count_;  // a pod has started without its retries' count
+  std::string known_failure_;
   std::map<int, Attempts> attempts_;
   std::set<int> proven_;
   TrueTime last_ran_{0};
