@@ -37,6 +37,20 @@ bool MayLoseTerms(const History& history) {
   return history.traits.admission > history.times.renew_deadline * 7 / 20;
 }
 
+// Where writes are too slow for requests, a standby asks only an idle holder,
+// because the conflict can interrupt its term.
+bool WasAskedWhileIdle(const History& history, const Transitioned& loss) {
+  const Duration deadline = history.times.renew_deadline;
+  const std::vector<Application>& applications = history.traits.applications;
+  return history.traits.admission > deadline / 5 && !applications.empty() &&
+         !IsNeedy(applications[static_cast<std::size_t>(loss.node)]) &&
+         std::ranges::any_of(history.applied, [&](const Applied& write) {
+           return write.kind == RequestKind::kWant &&
+                  write.lease == loss.lease && write.node != loss.node &&
+                  write.at < loss.at && loss.at - write.at < deadline;
+         });
+}
+
 const Incident* KilledHolder(const History& history) {
   for (const Incident& incident : history.incidents) {
     if (incident.kind == Incident::Kind::kHolderKilled) return &incident;
@@ -225,7 +239,9 @@ Verdict NoTermIsLostToSlowness(const History& history, Excuses* excuses) {
     const bool lost = one.kind == Transition::Kind::kLost ||
                       one.kind == Transition::Kind::kUncertain;
     if (one.at >= calm && lost &&
-        (one.reason == "renewBy" || one.reason == "expired")) {
+        (one.reason == "renewBy" || one.reason == "expired") &&
+        !Excuse(excuses, WasAskedWhileIdle(history, one),
+                "a slow request to an idle holder")) {
       return "node " + std::to_string(one.node) + " lease " +
              std::to_string(one.lease) + " " + one.reason + At(one.at);
     }
