@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <format>
 #include <string>
 
 #include "tests/unit/kube/watch_rig.h"
@@ -104,10 +105,8 @@ TEST(WatchStreamTest, EventsComeInOrderHoweverTheyAreCutIntoChunks) {
 TEST(WatchStreamTest, HeadersAndEventsInOnePacketStillOpenFirst) {
   WatchServer server([](Peer& peer) {
     const std::string line = EventLine("ADDED", 1);
-    char size[16];
-    std::snprintf(size, sizeof size, "%zx\r\n", line.size());
     peer.Say("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" +
-             std::string(size) + line + "\r\n");
+             std::format("{:x}\r\n{}\r\n", line.size(), line));
     peer.WaitForClose();
   });
   for (int round = 0; round < 30; ++round) {
