@@ -6,6 +6,7 @@ import guide_images
 import pytest
 from reader import HELM, Reader
 from tests.harness import helm, manual
+from tests.harness.waiting import eventually
 from traffic import Traffic
 
 pytestmark = pytest.mark.thorough
@@ -64,7 +65,7 @@ def test_a_new_chart_is_installed_upgraded_and_rolled_back(reader):
     reader.run(f"if {upgrade.strip()} --timeout=40s; then exit 1; fi", HELM)
     assert before <= reader.names()
     traffic = Traffic(reader, "shop")  # the release's second attempt is due about now
-    reader.until(lambda: traffic.servers() == {reader.leader("shop")} <= before)
+    eventually(lambda: traffic.servers() == {reader.leader("shop")} <= before, 20, reader.story)
 
     reader.run("helm rollback shop 1 --wait")
     assert_serves(reader, "1.16.0")
