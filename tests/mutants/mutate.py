@@ -106,7 +106,7 @@ PROGRAMS = (
         "sim",
         tuple(SIM),
         # Not the digests: they tell that something changed, not that it is wrong.
-        ("--gtest_filter=-*OneSeedGivesOneHistory*",),
+        ("--gtest_filter=-*OneSeedGivesOneHistory*:*StillShow*",),
         (("TENURE_SIM_SEEDS", "40"),),  # the first of CI's histories
         searches=True,
     ),

@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "sidecar/core/authority/policy/demand.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/readers.h"
 
@@ -38,17 +39,23 @@ bool MayLoseTerms(const History& history) {
 }
 
 // Where writes are too slow for requests, a standby asks only an idle holder,
-// because the conflict can interrupt its term.
+// because the conflict can delay its renewal beyond the deadline.
 bool WasAskedWhileIdle(const History& history, const Transitioned& loss) {
   const Duration deadline = history.times.renew_deadline;
-  const std::vector<Application>& applications = history.traits.applications;
-  return history.traits.admission > deadline / 5 && !applications.empty() &&
-         !IsNeedy(applications[static_cast<std::size_t>(loss.node)]) &&
-         std::ranges::any_of(history.applied, [&](const Applied& write) {
-           return write.kind == RequestKind::kWant &&
-                  write.lease == loss.lease && write.node != loss.node &&
-                  write.at < loss.at && loss.at - write.at < deadline;
-         });
+  const auto is_idle_request = [&](const Applied& write) {
+    const auto is_use = [&](const auto& use) {
+      return use.node == loss.node && use.lease == loss.lease &&
+             use.at <= write.at && write.at - use.at < deadline;
+    };
+    return write.kind == RequestKind::kWant && write.lease == loss.lease &&
+           write.node != loss.node && write.at < loss.at &&
+           loss.at - write.at < deadline &&
+           std::ranges::none_of(history.told, is_use) &&
+           std::ranges::none_of(history.store_writes, is_use);
+  };
+  return loss.kind == Transition::Kind::kUncertain &&
+         TooSlowForRequests(history.traits.admission, deadline) &&
+         std::ranges::any_of(history.applied, is_idle_request);
 }
 
 const Incident* KilledHolder(const History& history) {

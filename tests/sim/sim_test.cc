@@ -145,6 +145,15 @@ void Report(const Totals& totals) {
 // request on an outdated version.
 constexpr std::uint64_t kRequestsAlwaysLose = 13043;
 
+TEST(Simulation, StillShowsItsKnownFailure) {
+  Totals totals;
+  EXPECT_THAT(
+      RunSeed(kRequestsAlwaysLose, std::chrono::minutes(10), &totals)
+          .violations,
+      testing::ElementsAre(testing::StartsWith("S13 RequestsAreBounded")));
+  RecordProperty("known_failure", "seed 13043 exceeds the bound of S13");
+}
+
 TEST(Simulation, EveryClaimHoldsInEveryWorld) {
   const std::int64_t only = Setting("TENURE_SIM_SEED", -1);
   if (only >= 0) return ShowOne(static_cast<std::uint64_t>(only));
@@ -154,12 +163,9 @@ TEST(Simulation, EveryClaimHoldsInEveryWorld) {
   for (std::int64_t i = 0; i < count; ++i) {
     seeds.push_back(SearchSeed(static_cast<std::uint64_t>(first + i)));
   }
+  std::erase(seeds, kRequestsAlwaysLose);
   const Totals totals =
       Sweep(seeds, SimulatedLength(), false, [](const SeedResult& bad) {
-        if (bad.seed == kRequestsAlwaysLose && bad.violations.size() == 1 &&
-            bad.violations[0].starts_with("S13 RequestsAreBounded")) {
-          return RecordProperty("known_failure", bad.violations[0]);
-        }
         ADD_FAILURE() << "seed " << bad.seed << ": "
                       << testing::PrintToString(bad.violations)
                       << "\nrepeat with: TENURE_SIM_SEED=" << bad.seed

@@ -1,11 +1,13 @@
 // Seeded rollouts. TENURE_SIM_SEEDS: how many, from TENURE_SIM_FIRST on;
 // TENURE_ROLLOUT_SEED: just that one, with its timeline.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
-#include <cstdio>
 #include <map>
+#include <print>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tests/sim/rollout/history.h"
@@ -14,44 +16,71 @@
 namespace tenure::sim::rollout {
 namespace {
 
+using testing::Contains;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using SeedsByName = std::map<std::string, std::vector<std::int64_t>>;
+
+void Print(const char* verdict, const SeedsByName& seeds_by_reason) {
+  for (const auto& [reason, seeds] : seeds_by_reason) {
+    std::println("  {} {}, first seed {}: {}", seeds.size(), verdict,
+                 seeds.front(), reason);
+  }
+}
+
 TEST(RolloutHistories, KeepEveryProperty) {
   const std::int64_t only = Setting("TENURE_ROLLOUT_SEED", -1);
   const std::int64_t first = only >= 0 ? only : Setting("TENURE_SIM_FIRST", 1);
   const std::int64_t count = only >= 0 ? 1 : Setting("TENURE_SIM_SEEDS", 200);
-  std::map<std::string, std::vector<std::int64_t>> seeds_by_property;
+  SeedsByName violated;
+  SeedsByName excused;
+  SeedsByName known;
   int failed = 0;
   int judged = 0;
-  std::map<std::string, std::vector<std::int64_t>> seeds_by_excuse;
-  std::map<std::string, std::vector<std::int64_t>> seeds_by_known_failure;
   for (std::int64_t seed = first; seed < first + count; ++seed) {
-    const Outcome outcome = RunHistory(static_cast<std::uint64_t>(seed));
-    judged += outcome.twin_finished ? 1 : 0;
-    if (!outcome.excuse.empty())
-      seeds_by_excuse[outcome.excuse].push_back(seed);
-    if (!outcome.known_failure.empty())
-      seeds_by_known_failure[outcome.known_failure].push_back(seed);
-    for (const auto& [property, how] : outcome.violations)
-      seeds_by_property[property].push_back(seed);
-    const bool first_failure = !outcome.violations.empty() && ++failed == 1;
-    if (first_failure || only >= 0)
-      std::fputs(outcome.timeline.c_str(), stdout);
+    const auto [findings, twin_finished, timeline] =
+        RunHistory(static_cast<std::uint64_t>(seed));
+    judged += twin_finished ? 1 : 0;
+    for (const auto& excuse : findings.excuses) excused[excuse].push_back(seed);
+    for (const auto& fault : findings.known_failures)
+      known[fault].push_back(seed);
+    for (const auto& [property, how] : findings.violations)
+      violated[property].push_back(seed);
+    const bool first_failure = !findings.violations.empty() && ++failed == 1;
+    if (first_failure || only >= 0) std::print("{}", timeline);
   }
-  std::printf("%d of %d rollouts broke a property; the twin finished %d\n",
-              failed, static_cast<int>(count), judged);
-  for (const auto& [excuse, seeds] : seeds_by_excuse) {
-    std::printf("  %zu excused, first seed %d: %s\n", seeds.size(),
-                static_cast<int>(seeds.front()), excuse.c_str());
-  }
-  if (!seeds_by_known_failure.empty()) {
-    RecordProperty("known_failure",
-                   testing::PrintToString(seeds_by_known_failure));
-  }
-  for (const auto& [property, seeds] : seeds_by_property) {
+  std::println("{} of {} rollouts broke a property; the twin finished {}",
+               failed, count, judged);
+  Print("excused", excused);
+  Print("failed in a known way", known);
+  if (!known.empty())
+    RecordProperty("known_failure", testing::PrintToString(known));
+  for (const auto& [property, seeds] : violated) {
     ADD_FAILURE() << property << " fails for " << seeds.size() << " seeds "
                   << testing::PrintToString(seeds)
                   << "\nrepeat with: TENURE_ROLLOUT_SEED=" << seeds.front()
                   << " make sim";
   }
+}
+
+Findings FindingsOf(std::uint64_t seed) {
+  Outcome outcome = RunHistory(seed);
+  EXPECT_THAT(outcome.findings.violations, IsEmpty()) << outcome.timeline;
+  return std::move(outcome.findings);
+}
+
+// These are too rare for a short run. If one no longer shows, find another seed
+// with `make verify PARTS=sim`, or delete its branch of the oracle.
+TEST(RolloutHistories, StillShowEachRareExcuse) {
+  EXPECT_THAT(FindingsOf(4767).excuses, Contains(HasSubstr("dependency")));
+  EXPECT_THAT(FindingsOf(16019).excuses, Contains(HasSubstr("attempt short")));
+  EXPECT_THAT(FindingsOf(17131).excuses, Contains(HasSubstr("two minutes")));
+}
+
+TEST(RolloutHistories, StillShowEachKnownFailure) {
+  EXPECT_THAT(FindingsOf(9896).known_failures, Contains(HasSubstr("standby")));
+  EXPECT_THAT(FindingsOf(12700).known_failures, Contains(HasSubstr("retries")));
+  RecordProperty("known_failure", "rollout seeds 9896 and 12700");
 }
 
 TEST(RolloutHistories, DependOnTheSeedAlone) {

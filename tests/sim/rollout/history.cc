@@ -58,55 +58,57 @@ class History {
     }
     cluster_.Run(faults_end_ - cluster_.stage.now());
     const bool finished = Finishes();
-    outcome_.twin_finished = cluster_.twin.finished();
-    if (!outcome_.twin_finished) outcome_.excuse.clear();
-    if (!finished && outcome_.twin_finished) JudgeStall();
+    const bool twin_finished = cluster_.twin.finished();
+    if (!finished && twin_finished) JudgeStall();
+    if (twin_finished && !excuse_.empty()) findings_.excuses.insert(excuse_);
     cluster_.Run(1min);
-    outcome_.violations = cluster_.properties.violations();
-    if (outcome_.known_failure.empty())
-      outcome_.known_failure = cluster_.properties.known_failure();
-    outcome_.timeline = std::move(cluster_.stage.timeline);
-    return std::move(outcome_);
+    return {findings_, twin_finished, std::move(cluster_.stage.timeline)};
   }
 
  private:
   void JudgeStall() {
     const int target = cluster_.controller.target();
-    outcome_.excuse = cluster_.properties.Excuse(target);
+    excuse_ = cluster_.properties.Excuse(target);
     const Release& release = cluster_.stage.release(target);
     // Kubernetes wants all pods available at once, and each exit restarts one.
     if (release.code == Code::kLoops && release.starts > 4 &&
         (manifest_.replicas > 1 || manifest_.MinReady() + 5s > release.lives)) {
-      outcome_.excuse = "a loop's pods were never all available";
+      excuse_ = "a loop's pods were never all available";
     }
-    if (outcome_.excuse.empty() && WantsAnUnreadyStandby()) {
-      outcome_.known_failure =
-          "one replica without --label-pod stalls on a proven standby";
-      return;
-    }
-    if (outcome_.excuse.empty())
+    Pod* standby = excuse_.empty() ? WantedUnreadyStandby() : nullptr;
+    if (standby != nullptr) {
+      findings_.known_failures.insert(
+          "one replica without --label-pod stalls on a proven standby");
+    } else if (excuse_.empty()) {
       return cluster_.properties.Violate("stalled", "only the twin finished");
+    }
     // The same fault would end the next attempt too.
     if (release.code != Code::kGood ||
         release.listens_after + release.warms_up + 5s > manifest_.Timeout()) {
       return;
     }
-    cluster_.FollowAdvice();
+    if (standby != nullptr) {
+      standby->Delete();
+    } else {
+      cluster_.FollowAdvice();
+    }
     if (!Finishes())
       cluster_.properties.Violate("stalled", "the advice has not helped");
   }
 
   // The pods cannot tell this from a paused rollout, so the leader stays.
-  bool WantsAnUnreadyStandby() const {
+  Pod* WantedUnreadyStandby() const {
     const int target = cluster_.controller.target();
     const Pod* leader = cluster_.Leader();
-    return manifest_.Routes() && leader != nullptr &&
-           leader->revision() != target &&
-           leader->ReportsRevisionAs("proven") &&
-           std::ranges::any_of(cluster_.controller.pods(), [&](const Pod* pod) {
-             return pod->revision() == target &&
-                    pod->ReportsRevisionAs("proven");
-           });
+    if (!manifest_.Routes() || leader == nullptr ||
+        leader->revision() == target || !leader->ReportsRevisionAs("proven")) {
+      return nullptr;
+    }
+    for (Pod* pod : cluster_.controller.pods()) {
+      if (pod->revision() == target && pod->ReportsRevisionAs("proven"))
+        return pod;
+    }
+    return nullptr;
   }
 
   bool CanSucceed(int revision) {
@@ -127,7 +129,7 @@ class History {
         }
         cluster_.stage.Log("OPERATOR", "deletes the replaced " + pod->name());
         pod->Delete();
-        outcome_.excuse = "an ordered StatefulSet waited for a broken old pod";
+        excuse_ = "an ordered StatefulSet waited for a broken old pod";
         end = cluster_.stage.now() + kPatience;
       }
     }
@@ -212,7 +214,8 @@ class History {
   const Manifest& manifest_ = cluster_.stage.manifest;
   Chance chance_{cluster_.stage.scene.chance.Next()};
   TrueTime faults_end_{0};
-  Outcome outcome_;
+  Findings& findings_ = cluster_.properties.findings();
+  std::string excuse_;  // why only the twin finishes unaided
 };
 
 }  // namespace

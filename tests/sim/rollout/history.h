@@ -6,22 +6,23 @@
 //          it finishes once the pods that report a failed trial are deleted.
 //          A program that exits on purpose may keep its own pods unavailable,
 //          and an ordered StatefulSet needs its broken old pods deleted.
+//          One replica that stalls on a proven standby is a known failure; it
+//          finishes once that pod is deleted.
 //
 // Thread safety: pure functions.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_HISTORY_H_
 #define TENURE_TESTS_SIM_ROLLOUT_HISTORY_H_
 
 #include <cstdint>
-#include <map>
 #include <string>
+
+#include "tests/sim/rollout/properties.h"
 
 namespace tenure::sim::rollout {
 
 struct Outcome {
-  std::map<std::string, std::string> violations;
+  Findings findings;
   bool twin_finished = false;
-  std::string excuse;  // why only the twin finished unaided; "": it did not
-  std::string known_failure;  // an open fault of the product; "": none
   std::string timeline;
 };
 

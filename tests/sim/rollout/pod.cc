@@ -122,8 +122,6 @@ void Pod::BlockContainer(Duration time) {
   Log("cannot run its container for " + Seconds(time));
   blocked_until_ = now() + time;
   if (runs()) {
-    Duration& longest = stage_.release(revision_).longest_killed;
-    longest = std::max(longest, now() - command_->started);
     sidecar().Step(FinishWork{command_->generation, exec_, true, kBySigkill});
     command_.reset();
   }

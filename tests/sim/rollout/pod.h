@@ -53,6 +53,7 @@ class Pod {
   bool lost() const { return lost_; }
   // No kubelet reports on it, so its readiness may be out of date.
   bool unreachable() const { return lost_ || sidecar_starts_at_ != kNever; }
+  bool blocked() const { return now() < blocked_until_; }
   bool HasSidecar(const std::string& identity) const;
   bool runs() const { return command_.has_value(); }
   bool Works() const { return runs() && command_->program.Works(); }

@@ -8,7 +8,7 @@
 namespace tenure::sim::rollout {
 
 void Properties::Violate(const std::string& property, const std::string& how) {
-  if (violations_.try_emplace(property, how).second)
+  if (findings_.violations.try_emplace(property, how).second)
     stage_.Log("VIOLATED", property + ": " + how);
 }
 
@@ -16,7 +16,7 @@ void Properties::Judge() {
   FollowRollout();
   if (interruption_ &&
       (stage_.api_down || interruption_->leader->unreachable())) {
-    --interruptions_[interruption_->revision];
+    ++cut_short_[interruption_->revision];
     interruption_.reset();
   }
   TrueTime able_since = kNever;
@@ -44,7 +44,7 @@ void Properties::Follow(const Pod& pod) {
   if (!seen_.contains(&pod) && interruptions_[pod.revision()] > 1) {
     const auto retries = Stored().retries;
     if (retries && retries->revision != RevisionName(pod.revision()))
-      lost_count_.insert(pod.revision());
+      ++lost_counts_[pod.revision()];
   }
   Seen& seen = seen_[&pod];
   seen.able_since = pod.CanWork() && !stage_.api_down
@@ -53,6 +53,13 @@ void Properties::Follow(const Pod& pod) {
   const bool displaced = std::exchange(seen.displaced, pod.displaced());
   const bool worked = std::exchange(seen.worked, pod.Works() && pod.CanWork());
   if (worked && !displaced && pod.displaced()) JudgeInterruption(pod);
+  const bool ran = std::exchange(seen.ran, pod.runs());
+  if (ran && (pod.runs() ? pod.Fails() : pod.blocked())) {
+    Attempts& attempts = attempts_[pod.revision()];
+    attempts.crashed_late |=
+        stage_.now() - started_ >= 2min - 1s &&
+        stage_.now() - attempts.last_on_trial <= 10min + 1s;
+  }
 }
 
 void Properties::JudgeInterruption(const Pod& leader) {
@@ -61,10 +68,14 @@ void Properties::JudgeInterruption(const Pod& leader) {
   const int revision = request[0] - 'a';
   const Release& release = stage_.release(revision);
   interruption_ = {&leader, revision};
-  const int allowed = (3 * release.deployments) + release.sidecars;
-  if (++interruptions_[revision] <= allowed || !release.bad()) return;
-  if (lost_count_.contains(revision)) {
-    known_failure_ = "two failed revisions overwrite each other's retries";
+  const int excess =
+      ++interruptions_[revision] - (3 * release.deployments) - release.sidecars;
+  if (excess <= 0 || !release.bad()) return;
+  if (excess <= cut_short_[revision]) {
+    findings_.excuses.insert("a dead node or an outage cut an attempt short");
+  } else if (excess <= cut_short_[revision] + (3 * lost_counts_[revision])) {
+    findings_.known_failures.insert(
+        "two failed revisions overwrite each other's retries");
   } else {
     Violate("interrupts", "revision " + request + " stops " + leader.name());
   }
@@ -99,7 +110,7 @@ void Properties::JudgeCommand(const Pod& pod) {
     last_revision_ = pod.revision();
     if (pod.drained()) Violate("drained", pod.name() + " can never be ready");
   }
-  attempts.crashed_late |= pod.Fails() && now - started_ >= 2min - 1s;
+  if (!pod.ReportsRevisionAs("proven")) attempts.last_on_trial = now;
   if (pod.GetsRequestsEarly()) Violate("early", pod.name() + " gets requests");
   if (!pod.PassesChecks()) {
     works_since_ = kNever;
@@ -132,10 +143,7 @@ std::string Properties::Excuse(int revision) const {
   if (found == attempts_.end()) return "";
   const Attempts& attempts = found->second;
   if (attempts.timed_out) return "it was unready for the timeout";
-  if (attempts.crashed_late ||
-      stage_.release(revision).longest_killed >= 2min - 1s) {
-    return "it failed after more than two minutes";
-  }
+  if (attempts.crashed_late) return "it failed after more than two minutes";
   if (attempts.ended >= 4 && attempts.last - attempts.first >= 6min)
     return "its three retries failed";
   return "";
@@ -166,12 +174,13 @@ void Properties::JudgeBadRelease() {
     return stage_.release(revision).code == Code::kCrashesLate;
   };
   bool has_fallback = false;
+  bool lacks_dependency = false;
   for (const Pod* pod : controller_.pods()) {
     if (!pod->Available()) continue;
-    // A missing dependency is not the release's doing.
-    has_fallback |=
-        pod->revision() != target_ &&
-        (pod->CanWork() || (had_fallback_ && stage_.dependency_down));
+    if (pod->revision() != target_) {
+      has_fallback |= pod->CanWork();
+      lacks_dependency = had_fallback_ && stage_.dependency_down;
+    }
     const bool may_hide_gap =
         pod->runs_again() && (manifest.label_pod || manifest.checked());
     if (stage_.release(pod->revision()).bad() && !is_late(pod->revision()) &&
@@ -179,10 +188,18 @@ void Properties::JudgeBadRelease() {
       Violate("bad", pod->name() + " is available");
     }
   }
+  const bool lost_fallback =
+      std::exchange(had_fallback_, has_fallback || lacks_dependency) &&
+      !has_fallback;
   // The other kinds delete their only pod before they know anything.
-  if (std::exchange(had_fallback_, has_fallback) && !has_fallback &&
-      is_late(target_) && !may_replace_all_ && controller_.retired_old_pod() &&
-      (manifest.kind == Kind::kDeployment || manifest.replicas > 1)) {
+  if (!lost_fallback || !is_late(target_) || may_replace_all_ ||
+      !controller_.retired_old_pod() ||
+      (manifest.kind != Kind::kDeployment && manifest.replicas == 1)) {
+    return;
+  }
+  if (lacks_dependency) {
+    findings_.excuses.insert("the old pods lacked their dependency");
+  } else {
     Violate("bad", "a release that crashes late has replaced every old pod");
   }
 }

@@ -13,10 +13,11 @@
 //             one container. One that dies within minReadySeconds never
 //             replaces the last old pod that can work, unless it overlaps
 //             another rollout, or a lost node or API server precedes its crash.
+//             Old pods that only lack their dependency excuse it.
 // interrupts  A bad revision stops a working leader three times for each
 //             time it is deployed, and once more for each of its sidecars. A
-//             stop during which its node or the API server fails is the
-//             fault's.
+//             stop during which its node or the API server fails excuses one
+//             more.
 //
 // Thread safety: one thread.
 #ifndef TENURE_TESTS_SIM_ROLLOUT_PROPERTIES_H_
@@ -33,6 +34,13 @@
 
 namespace tenure::sim::rollout {
 
+struct Findings {
+  std::map<std::string, std::string> violations;  // the first of each property
+  // What would have been violations: documented limits, and open faults.
+  std::set<std::string> excuses;
+  std::set<std::string> known_failures;
+};
+
 class Properties {
  public:
   Properties(Stage* stage, const Controller* controller)
@@ -44,10 +52,9 @@ class Properties {
 
   // The first of each property.
   const std::map<std::string, std::string>& violations() const {
-    return violations_;
+    return findings_.violations;
   }
-  // An open fault of the product that has shown; "" if none.
-  const std::string& known_failure() const { return known_failure_; }
+  Findings& findings() { return findings_; }
   int Interruptions(int revision) { return interruptions_[revision]; }
   // Which limit of trials the revision has reached; "" if none.
   std::string Excuse(int revision) const;
@@ -58,14 +65,16 @@ class Properties {
     int starts = 0;
     bool displaced = false;
     bool worked = false;
+    bool ran = false;
   };
   // The starts of a revision.
   struct Attempts {
     int ended = 0;  // which another revision's command followed
     TrueTime first = kNever;
     TrueTime last{0};
+    TrueTime last_on_trial{0};
     bool timed_out = false;
-    bool crashed_late = false;
+    bool crashed_late = false;  // but within ten minutes of its trial
   };
   // A working leader's, from a revision's request to the next command's start.
   struct Interruption {
@@ -84,12 +93,12 @@ class Properties {
 
   Stage& stage_;
   const Controller& controller_;
-  std::map<std::string, std::string> violations_;
+  Findings findings_;
   std::map<const Pod*, Seen> seen_;
   std::map<int, int> interruptions_;  // by revision
   std::optional<Interruption> interruption_;
-  std::set<int> lost_count_;  // a pod has started without its retries' count
-  std::string known_failure_;
+  std::map<int, int> cut_short_;    // by a dead node or an outage
+  std::map<int, int> lost_counts_;  // pods that did not learn of its retries
   std::map<int, Attempts> attempts_;
   std::set<int> proven_;
   TrueTime last_ran_{0};

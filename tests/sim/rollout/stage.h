@@ -82,7 +82,6 @@ struct Release {
   Duration lives = Duration::max();
   TrueTime secret_at{0};
   bool breaks_old_code = false;  // from its first start, as a migration does
-  Duration longest_killed{0};    // the age of a command whose container died
   int starts = 0;
   int pods = 0;
   int sidecars = 0;
