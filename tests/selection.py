@@ -34,6 +34,8 @@ PARTS = {
         "broken_pods", "by_hand", "elector", "library_chart", "outages", "renewed_credentials",
         "roll_out", "sidecar", "term_roll_out",
     ),
+    "cluster:soak-rollouts": ("bad_release", "dead_leader", "revision_trials", "rollout_events"),
+    "cluster:soak-journeys": ("helm_guide", "journey", "short_journey"),
     "cluster:soak-dockerfile": ("dockerfile",),
     "cluster:soak-postgres": ("frozen_accounts::*[postgres*]",),
     "cluster:soak-mariadb": ("frozen_accounts::*[mariadb-*]",),

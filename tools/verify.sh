@@ -54,8 +54,8 @@ done
 part kubernetes-api "env TENURE_KUBERNETES=1.37 $run contract apiserver"
 # tests/selection.py has the tests of each. The 50 rounds of random faults run in two halves.
 pods="$soak make cluster-test TENURE_TRIALS=100 TENURE_ROUNDS=25"
-for name in dockerfile billing work outages workloads postgres mariadb mysql schedules \
-  {ticks,runs,shards}-{1,2}; do
+for name in dockerfile billing work outages rollouts journeys workloads postgres mariadb mysql \
+  schedules {ticks,runs,shards}-{1,2}; do
   part "pods-$name" "$pods POD_TESTS=cluster:soak-${name%-?}"
 done
 # Each commit draws other mutants, except for a tag: a release must not depend on its hash.
