@@ -84,9 +84,9 @@ class MysqlJob(AccountJob):
         super().install_fence(shell, installer)
 
     def is_blocked(self) -> bool:
-        # A session that begins a term has the fence's database.
+        # A session that begins a term has the fence's database. A killed one keeps its idle time.
         return self.value(
-            "SELECT count(*) FROM information_schema.processlist WHERE command <> 'Sleep' "
+            "SELECT count(*) FROM information_schema.processlist WHERE command = 'Query' "
             "AND time >= %s AND db IN (%s, 'tenure_account')", LONGEST_WAIT, self.database.name,
         ) > 0  # fmt: skip
 
