@@ -131,9 +131,10 @@ TEST(WatchStreamTest, AtTheServersLimitItGoesOnQuietlyFromWhereItWas) {
   WatchRig rig(PlainAccess(server.port()), timing);
   rig.Start("5");
   ASSERT_TRUE(rig.UntilKind(Kind::kChanged));
+  rig.TurnFor(milliseconds(1));  // the timer of `stable` is due
   seen.Open();
   ASSERT_TRUE(rig.UntilEvents(3));
-  EXPECT_THAT(rig.kinds(),
+  ASSERT_THAT(rig.kinds(),
               ElementsAre(Kind::kOpened, Kind::kChanged, Kind::kChanged));
   EXPECT_THAT(server.heads()[1], HasSubstr("resourceVersion=7&"));
 }
