@@ -85,10 +85,14 @@ class MysqlJob(AccountJob):
 
     def is_blocked(self) -> bool:
         # A session that begins a term has the fence's database. A killed one keeps its idle time.
-        return self.value(
-            "SELECT count(*) FROM information_schema.processlist WHERE command = 'Query' "
-            "AND time >= %s AND db IN (%s, 'tenure_account')", LONGEST_WAIT, self.database.name,
-        ) > 0  # fmt: skip
+        waiting = self.database.admin(
+            "SELECT time, db, state, LEFT(info, 200) FROM information_schema.processlist "
+            "WHERE command = 'Query' AND time >= %s AND db IN (%s, 'tenure_account')",
+            LONGEST_WAIT, self.database.name,
+        )  # fmt: skip
+        if waiting:
+            print(f"{self.name} is blocked: {waiting}")
+        return bool(waiting)
 
     def in_transaction(self) -> bool:
         return self.value(

@@ -73,6 +73,7 @@ class FrozenJob(abc.ABC):
         self.database = database
         self.name = name
         self._serial = 0
+        self._fenced = False
 
     @abc.abstractmethod
     def is_blocked(self) -> bool:
@@ -97,6 +98,7 @@ class FrozenJob(abc.ABC):
         app = container(image=f"registry.example.com/{image}", command=command, env=env)
         notes = {"lease": self.name, "exec": "app", "flags": "--preset=fast"}
         if fence:
+            self._fenced = True
             notes["exec-flags"] = f"--fence={fence}"
         cronjob = workload("CronJob", pod_template(notes, app), self.name)
         cronjob["spec"]["suspend"] = True
@@ -149,10 +151,9 @@ class FrozenJob(abc.ABC):
         try:
             new = self._start(cleanup)
             in_transaction = self.in_transaction()
-            self._until(lambda: self._ids(new) or self.is_blocked())
+            blocked = self._is_blocked_before(new, 1)
             committed, created = self._ids(old), self.tables(old)
-            self._until(lambda: len(self._ids(new)) >= self.BILLS or self.is_blocked())
-            blocked = len(self._ids(new)) < self.BILLS
+            blocked |= self._is_blocked_before(new, self.BILLS)
             # The worst order: the command resumes before Tenure can kill it.
             send_nowait(tenure, signal.SIGSTOP)
         finally:
@@ -170,6 +171,17 @@ class FrozenJob(abc.ABC):
             "with stale rows": int(bool(stale)), "with stale DDL": int(self.tables(old) != created),
             "with duplicates": int(duplicates > 0), "blocked successors": int(blocked),
         })  # fmt: skip
+
+    def _is_blocked_before(self, new: Pod, bills: int) -> bool:
+        def done() -> bool:
+            return len(self._ids(new)) >= bills
+
+        self._until(lambda: done() or self.is_blocked())
+        blocked = not done()
+        # The old holder may write until the new term has begun, so it must stay frozen.
+        if self._fenced:
+            self._until(done)
+        return blocked
 
     def _start(self, cleanup: contextlib.ExitStack) -> Pod:
         """As `kubectl create job --from=cronjob/NAME`."""
