@@ -47,11 +47,16 @@ bool WasAskedWhileIdle(const History& history, const Transitioned& loss) {
       return use.node == loss.node && use.lease == loss.lease &&
              use.at <= write.at && write.at - use.at < deadline;
     };
+    const auto was_running = [&](const ChildRun& child) {
+      return child.node == loss.node && child.lease == loss.lease &&
+             child.started <= write.at && child.ended > write.at - deadline;
+    };
     return write.kind == RequestKind::kWant && write.lease == loss.lease &&
            write.node != loss.node && write.at < loss.at &&
            loss.at - write.at < deadline &&
            std::ranges::none_of(history.told, is_use) &&
-           std::ranges::none_of(history.store_writes, is_use);
+           std::ranges::none_of(history.store_writes, is_use) &&
+           std::ranges::none_of(history.children, was_running);
   };
   return loss.kind == Transition::Kind::kUncertain &&
          TooSlowForRequests(history.traits.admission, deadline) &&

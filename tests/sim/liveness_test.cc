@@ -257,5 +257,21 @@ TEST(LivenessChecker, ExcusesOnlyAHandoverThatTheEndOfTheRunCutsShort) {
   ExpectExcusedAtTheEnd(milliseconds(3600), RequestKind::kAcquire, seconds(0));
 }
 
+TEST(LivenessChecker, ExcusesASlowRequestOnlyToAnIdleHolder) {
+  World world(PlanWorld(33932, minutes(10)));
+  world.Run();
+  History history = world.history();
+  Excuses excuses;
+  EXPECT_EQ(NoTermIsLostToSlowness(history, &excuses), std::nullopt);
+  EXPECT_THAT(excuses,
+              testing::ElementsAre("a slow request to an idle holder"));
+  for (const Transitioned& one : history.transitions) {
+    ChildRun& command = history.children.emplace_back();
+    command.node = one.node;
+    command.lease = one.lease;
+  }
+  EXPECT_NE(NoTermIsLostToSlowness(history), std::nullopt);
+}
+
 }  // namespace
 }  // namespace tenure::sim
