@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 cmake -S . -B build/clang -G Ninja -DCMAKE_BUILD_TYPE=Debug \
-  -DCMAKE_CXX_COMPILER=clang++-19 >build/clang.log 2>&1 &&
+  --toolchain cmake/clang.cmake >build/clang.log 2>&1 &&
   cmake --build build/clang --target sim_digests >>build/clang.log 2>&1 || {
   tail -50 build/clang.log >&2
   exit 1

@@ -66,10 +66,10 @@ def export(build, sources, program, profile):
     build the core differently, and one profile of both would be of neither."""
     merged = profile.with_suffix(".profdata")
     subprocess.run(
-        ["llvm-profdata-19", "merge", "-sparse", "-o", merged, profile], check=True
+        ["llvm-profdata-22", "merge", "-sparse", "-o", merged, profile], check=True
     )
     done = subprocess.run(
-        ["llvm-cov-19", "export", f"-instr-profile={merged}", build / program]
+        ["llvm-cov-22", "export", f"-instr-profile={merged}", build / program]
         + ["-sources", *sorted(ROOT.glob(sources))],
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,

@@ -111,8 +111,9 @@ class Job:
 
     def examine(self):
         """The findings in one source, each with the lines that show it."""
+        flags = [*self.flags, standard_library()]
         done = subprocess.run(
-            [TIDY, "--quiet", f"--checks={self.checks}", str(self.source), "--", *self.flags],
+            [TIDY, "--quiet", f"--checks={self.checks}", str(self.source), "--", *flags],
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
@@ -135,6 +136,13 @@ def forget_old_marks(folder):
     marks = sorted(folder.iterdir(), key=lambda m: m.stat().st_mtime)
     for mark in marks[:-MARKS_KEPT]:
         mark.unlink(missing_ok=True)
+
+
+@functools.cache
+def standard_library() -> str:
+    """The flag for that of g++. By itself clang finds Debian's, which is too old."""
+    libgcc = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)
+    return f"--gcc-install-dir={pathlib.Path(libgcc).parent}"
 
 
 @functools.cache
