@@ -188,12 +188,12 @@ class TestOnMysql:
         db.admin(f"SET DEFAULT ROLE {outer} TO {db.installer}")
         assert "needs CONNECTION_ADMIN" in db.client(db.sql(), db.installer).stderr
         run_released(db, "34f421ad")
-        assert "lacks CONNECTION_ADMIN" in db.install()
-        db.admin(f"REVOKE TRIGGER ON *.* FROM {db.installer}")
+        assert "needs CONNECTION_ADMIN" in db.client(db.sql(), db.installer).stderr
         db.install("--remove")
-        db.admin(f"GRANT TRIGGER ON *.* TO {db.installer}")
         db.admin(f"GRANT CONNECTION_ADMIN ON *.* TO {inner}")
         assert problems(db.install()) == [] and objections(db, dev) == {}
+        db.admin(f"REVOKE CONNECTION_ADMIN ON *.* FROM {inner}")
+        assert "lacks CONNECTION_ADMIN" in objections(db, dev)["privileges"]
 
     def test_a_sound_fence_passes_whichever_plugin_answers_for_a_dropped_account(
         self, fenced_accounts, dev
