@@ -147,7 +147,8 @@ with sqlalchemy.create_engine(os.environ['DATABASE_URL']).begin() as db:
     db.execute(sqlalchemy.text('{WRITE}'))"""
 KNEX = f"""const db = require('knex')({{client: 'pg', connection: process.env.DATABASE_URL}});
 db.raw('{WRITE}').finally(() => db.destroy())"""
-DRIZZLE = f"""const db = require('drizzle-orm/postgres-js').drizzle(process.env.DATABASE_URL);
+DRIZZLE = f"""const client = require('postgres').default(process.env.DATABASE_URL);
+const db = require('drizzle-orm/postgres-js').drizzle({{client}});
 db.execute('{WRITE}').finally(() => db.$client.end())"""
 NO_ROWS = {
     "sqlalchemy": [sys.executable, "-c", SQLALCHEMY],
