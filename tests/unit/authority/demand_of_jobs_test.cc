@@ -84,6 +84,25 @@ TEST_F(DemandRule, AJobOvertakesAnyPodThatLeavesTheLeaseUnusedForAMinute) {
   EXPECT_EQ(Requested(), options.identity);
 }
 
+TEST_F(DemandRule, AJobWhosePodIsStoppingIsStuckAtOnce) {
+  AuthorityOptions options = Yielding();
+  options.await_decision = true;
+  demand_ = Demand(options);
+  EXPECT_FALSE(demand_.IsStuck(Now()));
+  demand_.OnPodStopping();
+  EXPECT_TRUE(demand_.IsStuck(Now()));
+}
+
+TEST_F(DemandRule, PollsAwaitTheEndOfARoundOnlyBesideAnIdleHolder) {
+  for (const std::string activity : {"7 idle 1", ""}) {
+    demand_ = Demand(Yielding());
+    record_.activity = activity;
+    Renew();
+    Poll(3, seconds(3));
+    EXPECT_EQ(Requested().empty(), activity == "7 idle 1") << activity;
+  }
+}
+
 TEST(JobMark, TellsOtherPodsTheHoldersJobAndWhetherItIsStuck) {
   AuthorityOptions options = Yielding();
   options.await_decision = true;

@@ -17,5 +17,15 @@ TEST(RevisionMemory, AProofOutlastsTheTrialOfAPodThatDoesNotKnowIt) {
   EXPECT_FALSE(memory.failed_last());
 }
 
+TEST(RevisionMemory, ATrialWithoutAVerdictCountsAsFailed) {
+  RevisionMemory memory("b", "b1");
+  EXPECT_FALSE(memory.failed_last());
+  StoredRevisions stored;
+  stored.leader = {"7", "b", RevisionState::kTrial};
+  stored.tried = {{"b", "b2"}};
+  memory.OnRecord(stored);
+  EXPECT_TRUE(memory.failed_last());
+}
+
 }  // namespace
 }  // namespace tenure

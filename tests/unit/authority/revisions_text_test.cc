@@ -124,5 +124,13 @@ TEST(RevisionsText, AnyTextGivesBoundedListsThatAreReadBack) {
   }
 }
 
+TEST(RevisionsText, OnlyAHolderWithTrialsIsUnready) {
+  LeaseRecord record = WithRevisions("leader 7 b trial\nunready 7 1");
+  EXPECT_TRUE(HolderIsUnready(record));
+  record.holder = "";
+  EXPECT_FALSE(HolderIsUnready(record));
+  EXPECT_FALSE(HolderIsUnready(WithRevisions("")));
+}
+
 }  // namespace
 }  // namespace tenure

@@ -58,6 +58,16 @@ TEST_F(VerdictOfTwoCommands, AHealthySurvivorDoesNotUndoAFailure) {
   EXPECT_EQ(verdict_.state(), RevisionState::kFailed);
 }
 
+TEST_F(VerdictOfTwoCommands, AFailureStopsTheOtherOneUnlessTheTermIsProven) {
+  TermVerdict proven = verdict_;
+  proven.Begin(RevisionState::kProven);
+  proven.OnEnded({1, {"", "a"}, true, 1}, At(1));
+  EXPECT_FALSE(proven.broken());
+  verdict_.Begin(RevisionState::kFailed);
+  End("a", 1);
+  EXPECT_TRUE(verdict_.broken());
+}
+
 TEST_F(VerdictOfTwoCommands, AHolderServesOnceEachCommandHasBeenReady) {
   EXPECT_TRUE(TermVerdict(seconds(15), seconds(120)).Serves());
   verdict_.OnHealth({{"", "a"}, false}, At(1));

@@ -210,6 +210,18 @@ TEST_F(Rollouts, ATrialGoesOnAfterAnOutage) {
   EXPECT_EQ(Of("b1").state, "proven");
 }
 
+TEST_F(Rollouts, APodThatContinuesTheTrialOfALostOneSpendsNoRetry) {
+  Install();
+  Add("b1");
+  Pass(seconds(8));
+  Add("b2");
+  Pass(seconds(1));
+  for (const char* lost : {"a1", "a2", "b1"}) pods.erase(lost);
+  PassUntil([&] { return Leader() == "b2"; });
+  EXPECT_EQ(Of("b2").state, "trial");
+  EXPECT_FALSE(server.lease()->revisions.contains("retries"));
+}
+
 TEST_F(Rollouts, ARevisionWhoseCommandNeverStartedHasNotFailed) {
   Install();
   pods.at("a1").program.stops_in = seconds(5);

@@ -7,5 +7,5 @@ tenure_test(group_test
           member_test.cc records_test.cc rollback_test.cc runs_test.cc shard_health_test.cc
           shard_plan_test.cc shards_test.cc silence_notes_test.cc stuck_records_test.cc
           shard_moves_test.cc view_test.cc shard_balancing_test.cc shard_grants_test.cc
-          shard_trials_test.cc
+          shard_revisions_test.cc shard_trials_test.cc
   DEPS tenure::group LABELS unit)

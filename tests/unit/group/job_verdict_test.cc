@@ -166,5 +166,31 @@ TEST_F(JobVerdict, AFailedStartIsStoredUntilAWorkingCallerDeclaresTheJob) {
   EXPECT_EQ(Record().start_error, "");
 }
 
+TEST_F(JobVerdict, AFailedStartIsWrittenOnceAndNeverOverAWorkingJob) {
+  const auto writes = [this](const std::string& error) {
+    start_error_ = error;
+    const auto version = server.objects.at(kJobOfA).version;
+    Declare("failed");
+    return server.objects.at(kJobOfA).version != version;
+  };
+  start_error_ = "no fence";
+  Declare("failed");
+  EXPECT_FALSE(writes("no fence"));
+  start_error_.clear();
+  Declare("working");
+  EXPECT_FALSE(writes("no command"));
+}
+
+TEST_F(JobVerdict, AShutdownWaitsUntilAFailedStartIsStored) {
+  Withhold("create g.job");
+  start_error_ = "no fence";
+  Declare("1");
+  Give(Drain{});
+  EXPECT_FALSE(member.Drained());
+  Serve();
+  EXPECT_TRUE(member.Drained());
+  EXPECT_EQ(Record().start_error, "no fence");
+}
+
 }  // namespace
 }  // namespace tenure::group

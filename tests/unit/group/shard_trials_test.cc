@@ -73,6 +73,13 @@ TEST(TrialPlan, AScaleUpBesideAFailedReleaseIsNoMoveToAnotherRevision) {
   EXPECT_FALSE(plan.other_revision_takes);
 }
 
+TEST(TrialPlan, AFullWorkerOfAnotherRevisionTakesNoShard) {
+  std::vector workers{Proven("a"), Unproven("b")};
+  EXPECT_TRUE(PlanOf(1, {0, 1}, workers).other_revision_takes);
+  workers[0].max_shards = 1;
+  EXPECT_FALSE(PlanOf(1, {0, 1}, workers).other_revision_takes);
+}
+
 // How long the worker rests after a try of `length` that began at `now`.
 Duration RestAfter(TrialTries* tries, Duration length, Time* now) {
   tries->OnHeld(5, *now);
