@@ -20,6 +20,7 @@ foreach(_library base os yaml cron authority group status config workload inject
   get_target_property(_sources tenure_${_library} TENURE_SOURCES)
   list(APPEND _subjects ${_sources})
 endforeach()
+list(FILTER _subjects EXCLUDE REGEX "/build_info\\.cc$")  # it needs its own folder's definitions
 set(_more
   daemon/server/documents.cc daemon/server/grant_parameters.cc daemon/server/route_parameters.cc
   daemon/server/route_table.cc daemon/server/routes.cc exec/fence/postgres_options.cc
