@@ -84,15 +84,6 @@ TEST_F(DemandRule, AJobOvertakesAnyPodThatLeavesTheLeaseUnusedForAMinute) {
   EXPECT_EQ(Requested(), options.identity);
 }
 
-TEST_F(DemandRule, AJobWhosePodIsStoppingIsStuckAtOnce) {
-  AuthorityOptions options = Yielding();
-  options.await_decision = true;
-  demand_ = Demand(options);
-  EXPECT_FALSE(demand_.IsStuck(Now()));
-  demand_.OnPodStopping();
-  EXPECT_TRUE(demand_.IsStuck(Now()));
-}
-
 TEST_F(DemandRule, PollsAwaitTheEndOfARoundOnlyBesideAnIdleHolder) {
   for (const std::string activity : {"7 idle 1", ""}) {
     demand_ = Demand(Yielding());
@@ -123,6 +114,18 @@ TEST(JobMark, TellsOtherPodsTheHoldersJobAndWhetherItIsStuck) {
   EXPECT_STREQ(holder.core.Snapshot().holder_activity, "idle");
   holder.Step(Asked{holder.now.instant, true});
   EXPECT_STREQ(holder.core.Snapshot().holder_activity, "watch");
+}
+
+TEST(JobMark, SaysStuckAsSoonAsTheHoldersPodIsStopping) {
+  AuthorityOptions options = Yielding();
+  options.await_decision = true;
+  AuthorityBench holder(options);
+  holder.Acquire();
+  holder.RunAnswering(seconds(5));
+  EXPECT_FALSE(holder.core.Snapshot().holder_stuck);
+  holder.Step(PodStopping{});
+  holder.RunAnswering(seconds(5));
+  EXPECT_TRUE(holder.core.Snapshot().holder_stuck);
 }
 
 }  // namespace
