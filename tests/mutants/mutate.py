@@ -104,7 +104,7 @@ PROGRAMS = (
     Program("golden", (*glob("tests/golden/*.cc"), *MODEL)),
     Program(
         "sim",
-        tuple(SIM),
+        (*SIM, "sidecar/daemon/server/decision.cc"),
         # Not the digests: they tell that something changed, not that it is wrong.
         ("--gtest_filter=-*OneSeedGivesOneHistory*:*StillShow*",),
         (("TENURE_SIM_SEEDS", "40"),),  # the first of CI's histories
