@@ -257,7 +257,7 @@ TEST(LivenessChecker, ExcusesOnlyAHandoverThatTheEndOfTheRunCutsShort) {
   ExpectExcusedAtTheEnd(milliseconds(3600), RequestKind::kAcquire, seconds(0));
 }
 
-TEST(LivenessChecker, ExcusesASlowRequestOnlyToAnIdleHolder) {
+TEST(LivenessChecker, StillShowsItsExcuseForAnIdleHolderAlone) {
   World world(PlanWorld(33932, minutes(10)));
   world.Run();
   History history = world.history();
