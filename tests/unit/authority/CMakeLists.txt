@@ -18,6 +18,6 @@ tenure_test(authority_test
           silence_test.cc work_registry_test.cc
           queue_text_test.cc lease_authority_turns_test.cc lease_kernel_test.cc
           revisions_text_test.cc trials_commands_test.cc trials_recovery_test.cc trials_test.cc
-          revision_memory_test.cc term_verdict_test.cc
+          holder_return_test.cc revision_memory_test.cc term_verdict_test.cc
   DEPS tenure::authority tenure_sim_model
   LABELS unit)

@@ -344,5 +344,13 @@ TEST_F(DemandRule, AHolderWasBusyUntilItHasIdledForAsLongAsItWorked) {
   EXPECT_FALSE(demand_.WasBusy(Now(), /*delay=*/seconds(1)));
 }
 
+TEST_F(DemandRule, ARequestThatFollowsARenewalIsStillOurs) {
+  demand_.OnRequestSent(Yielding().identity);
+  Renew();
+  record_.wanted = Yielding().identity;
+  See();
+  EXPECT_TRUE(demand_.Replaces("", record_));
+}
+
 }  // namespace
 }  // namespace tenure

@@ -72,6 +72,13 @@ TEST(OpenTerm, IsRefusedWithoutTheLease) {
             ErrorCode::kConflict);
 }
 
+TEST(OpenTerm, CausesNoWarningWhileItLasts) {
+  Bench bench;
+  bench.Step(ClientTerm{bench.Acquire(), "a", true});
+  PassSeconds(&bench, 5);
+  EXPECT_THAT(bench.core.Snapshot().warnings, testing::IsEmpty());
+}
+
 TEST(OpenTerm, IsToldToStopAtShutdownOnlyWithAReaderGrace) {
   for (const Duration grace : {Duration{seconds(1)}, Duration::max()}) {
     AuthorityOptions options = Bench::Options();

@@ -315,25 +315,5 @@ TEST(ObstaclesOfAFormerHolder, EndWithTheFailureOfWrites) {
   EXPECT_EQ(bench.core.Snapshot().refusal, "");
 }
 
-TEST(FailedAcquisitions, NeedNoDryRunOnceTheHolderHasMissedItsTry) {
-  Bench bench;
-  LeaseRecord dead = Bench::HeldBy("dead");
-  dead.write = "dead:1";
-  bench.server.CreateByHand(dead);
-  bench.Step(Tick{});
-  std::string writes;
-  for (int i = 0; i < 1000 && writes.size() < 8; ++i) {
-    if (bench.InFlight() == RequestKind::kAcquire) {
-      writes += 'a';
-      bench.FailWith(ErrorCode::kOutcomeUnknown);
-    } else if (bench.request) {
-      if (bench.InFlight() == RequestKind::kCheck) writes += 'c';
-      bench.Deliver();
-    }
-    bench.Run(seconds(1));
-  }
-  EXPECT_EQ(writes, "acaaaaaa");
-}
-
 }  // namespace
 }  // namespace tenure

@@ -345,5 +345,18 @@ TEST_F(Queueing, APodJoinsAheadOfTheOneThatHasLeftTheOpenTurn) {
   EXPECT_EQ(Queue(), "* 3000\n" + Own() + releaser);
 }
 
+TEST_F(Queueing, AnEntryThatAdmissionDropsIsRepeatedAfterFiveSeconds) {
+  Begin();
+  server.SetWebhook([](LeaseRecord* record) { record->queue = "* 9000"; });
+  Release("* 9000");
+  RunReading(100ms);
+  ASSERT_EQ(InFlight(), RequestKind::kWant);
+  Deliver();
+  RunReading(4s);
+  EXPECT_EQ(InFlight(), std::nullopt);
+  RunReading(2s);
+  EXPECT_EQ(InFlight(), RequestKind::kWant);
+}
+
 }  // namespace
 }  // namespace tenure

@@ -324,6 +324,28 @@ TEST_F(Rollouts, APodThatShutsDownInItsTrialRemovesItsEntry) {
               testing::EndsWith(" b trial\nproven a"));
 }
 
+TEST_F(Rollouts, AFailedHolderThatShutsDownLeavesNoEntryEither) {
+  Install(1);
+  Add("b1", kNeverReady);
+  PassUntil([&] { return Leader() == "b1"; });
+  pods.at("a1").exec_from = Duration::max();
+  Pass(kTimeout + seconds(5));
+  ASSERT_EQ(FailedPod(*server.lease(), "b"), "b1");
+  pods.at("a1").exec_from = Now() + seconds(1);
+  pods.at("b1").deleted = true;
+  PassUntil([&] { return Leader() == "a1"; });
+  EXPECT_EQ(FailedPod(*server.lease(), "b"), "");
+}
+
+TEST_F(Rollouts, AHolderServesOnceItsCommandIsReadyOrWithoutTrials) {
+  const Pod& pod = Add("a1", {.ready_after = seconds(5)});
+  Pass(seconds(3));
+  EXPECT_FALSE(pod.core.Snapshot().serves);
+  Pass(seconds(5));
+  EXPECT_TRUE(pod.core.Snapshot().serves);
+  EXPECT_TRUE(Add("B1", kNeverReady).core.Snapshot().serves);
+}
+
 TEST_F(Rollouts, ALeaseThatIsTakenInATrialFailsIt) {
   Add("a1");
   Pass(seconds(5));

@@ -216,5 +216,20 @@ TEST(DriverLeases, AreFinishedWhenEachIs) {
   EXPECT_TRUE(bench.driver->Finished());
 }
 
+TEST(DriverLeases, AllStayHeldWhileThePodIsStopping) {
+  Bench bench({"a", "b"});
+  bench.Pump();
+  AnswerReads(bench);
+  bench.AnswerWrite(0);
+  bench.AnswerWrite(1);
+  bool answered = false;
+  bench.driver->Control({ControlRequest::Kind::kPodStopping, 0, 0},
+                        [&](ControlReply) { answered = true; });
+  bench.Pump();
+  EXPECT_TRUE(answered);
+  EXPECT_EQ(bench.Ask(0).certainty, Certainty::kHeld);
+  EXPECT_EQ(bench.Ask(1).certainty, Certainty::kHeld);
+}
+
 }  // namespace
 }  // namespace tenure
