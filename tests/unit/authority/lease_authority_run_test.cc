@@ -43,6 +43,14 @@ TEST(Runs, AreRecordedAtOnceAndStay) {
   EXPECT_EQ(Recorded(bench.server.lease()->runs), "bill-20 0");
 }
 
+TEST(Runs, AreNotStartedAgainWhileTheirSuccessIsBeingWritten) {
+  Bench bench;
+  const std::int64_t generation = bench.Acquire();
+  bench.Step(RecordRun{generation, "bill-20"});
+  EXPECT_EQ(ReplyCode(bench.Step(StartWork{generation, {"bill-20", "exec"}})),
+            ErrorCode::kUnavailable);
+}
+
 TEST(Runs, WaitForTheRequestInFlight) {
   Bench bench;
   const std::int64_t generation = bench.Acquire();

@@ -95,6 +95,14 @@ TEST_F(Releasing, EverySeventeenthContendedReleaseHasAnOpenTurn) {
   EXPECT_EQ(After("a 1", release), "a 1");
 }
 
+TEST_F(Releasing, TheLeasesTransitionsCountTheReleases) {
+  RequestedHolder holder("a 1");
+  holder.server.EditByHand(
+      [](LeaseRecord* record) { record->transitions = 16; });
+  holder.RunAnswering(3s);
+  EXPECT_EQ(holder.Job(0).GivesWay(), "* 200\na 1");
+}
+
 TEST_F(Releasing, APodWithSlowWritesJoinsAgainBehindTheOthers) {
   const std::string own = ShortHash(Options().identity) + " 800";
   const std::string full = QueueText({{kMaxQueuedPods, {"a", 1s}}});

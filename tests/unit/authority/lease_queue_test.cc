@@ -151,6 +151,38 @@ TEST_F(Queueing, TheEntryOfACopyOfThisProcessStays) {
   EXPECT_EQ(Queue(), Own());
 }
 
+TEST_F(Queueing, TheEntryOfACopyStaysAfterThisProcessHasLeftTheQueue) {
+  Begin("a 1");
+  Step(Watched{false});
+  RunAnswering(1s);
+  Hold(Own());
+  RunAnswering(1s);
+  EXPECT_EQ(Queue(), Own());
+}
+
+TEST_F(Queueing, APodWithoutDemandIsNotPassedOver) {
+  Begin();
+  Step(Watched{false});
+  RunAnswering(5s);
+  Hold("");
+  Step(Watched{true});
+  RunAnswering(100ms);
+  EXPECT_EQ(Queue(), "");
+}
+
+TEST_F(Queueing, AnAcquisitionEndsTheUrgency) {
+  LeaseQueue queue(Options());
+  queue.OnUrgentCaller(now.instant);
+  LeaseRecord held = HeldBy(Options().identity);
+  held.uid = "uid";
+  held.generation = "7";
+  queue.OnRecord({}, held, true, now);
+  LeaseRecord released = Free();
+  released.queue = "a 3000";
+  queue.OnRecord(held, released, true, now);
+  EXPECT_EQ(queue.TurnIn(now.instant, 0s), 3s);
+}
+
 TEST_F(Queueing, EditsLeaveRoomForARenewalThatIsDue) {
   LeaseQueue queue(Options());
   LeaseRecord held = HeldBy("other");

@@ -29,6 +29,7 @@ TEST(QueueText, MalformedLinesAreSkippedAndTurnsAreLimited) {
   EXPECT_EQ(QueueText(ReadQueue("short-terms=5\na\n 5\nb -1\nc 99999\r\n" +
                                 std::string(33, 'x') + " 1")),
             "c 10000");
+  EXPECT_EQ(ReadQueue(std::string(32, 'x') + " 1").entries.size(), 1U);
 }
 
 }  // namespace
