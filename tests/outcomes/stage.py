@@ -193,9 +193,12 @@ class Stage(contextlib.ExitStack):
         request = Request(self.subject, timeout=int(self.setup.patience) + 20, behaviour=behaviour)
         if role == "neighbour" or self.contest:
             return self._own_work(pod, request.timeout)
+        behind_holds = (scenario.pods, scenario.subject) == ("broken", "held_lock")
         impatient = scenario.timeouts == "impatient" and not first and not self.plain
         if impatient:
-            request = dataclasses.replace(request, timeout=SHORT_TIMEOUT)
+            # A call that ends within one hold loses its ticket, and the contract lets it starve.
+            timeout = SHORT_TIMEOUT + HOLD * behind_holds
+            request = dataclasses.replace(request, timeout=timeout)
         if self.plain:
             request = dataclasses.replace(request, steps=0, behaviour="succeeds")
         # Unrelated work, under a new key, which must not wait for the first call.
@@ -211,7 +214,7 @@ class Stage(contextlib.ExitStack):
         if hold and first and scenario.entry == "exec" and scenario.fault in KILLS:
             hold = ENDLESS
         # A try does not queue, so the holds of a broken pod that waits would leave it no turn.
-        trying = role == "trying" and (scenario.pods, scenario.subject) != ("broken", "held_lock")
+        trying = role == "trying" and not behind_holds
         tries = key == "job" and not first and (trying or scenario.pods == "ticks")
         tries = tries and not impatient
         timeout = 0 if tries else request.timeout
