@@ -231,5 +231,23 @@ TEST(DriverLeases, AllStayHeldWhileThePodIsStopping) {
   EXPECT_EQ(bench.Ask(1).certainty, Certainty::kHeld);
 }
 
+TEST(DriverLeases, AnUrgentCallerShortensTheTurnsOfOtherPods) {
+  for (const bool urgent : {false, true}) {
+    Bench bench;
+    bench.Pump();
+    if (urgent) {
+      bench.driver->Control({ControlRequest::Kind::kUrgent, 0, 0},
+                            [](ControlReply) {});
+    }
+    LeaseRecord released = Bench::Free();
+    released.released = released.renew_time = bench.now.wall;
+    released.queue = "other 9000";
+    bench.AnswerRead(0, released);
+    bench.Pass(milliseconds(1500));
+    bench.Pump();
+    EXPECT_EQ(bench.InFlight() == RequestKind::kAcquire, urgent);
+  }
+}
+
 }  // namespace
 }  // namespace tenure
