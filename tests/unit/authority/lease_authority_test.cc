@@ -341,5 +341,50 @@ TEST(S9Waits, ForTheLongestDurationSeenUnderThatHolder) {
   EXPECT_GE(bench.now.instant.boot - changed.boot, milliseconds(40'400));
 }
 
+TEST(Shutdown, AFinishedSidecarSendsNothingMore) {
+  AuthorityOptions options = Bench::Options();
+  options.trial = {"b", Duration{0}, false};
+  Bench bench(options);
+  bench.server.CreateByHand(Bench::HeldBy("other"));
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Step(Drain{});
+  ASSERT_TRUE(bench.core.Snapshot().finished);
+  bench.server.EditByHand([](LeaseRecord* r) { r->revisions = "tried b pod"; });
+  bench.Step(WatchEvent{WatchEvent::Kind::kChanged, *bench.server.lease(), ""});
+  bench.Run(std::chrono::seconds(20));
+  EXPECT_FALSE(bench.request);
+}
+
+TEST(Shutdown, ARefusedReadEndsTheTriesOfALastNote) {
+  AuthorityOptions options = Bench::Options();
+  options.trial = {"b", Duration{0}, false};
+  Bench bench(options);
+  LeaseRecord held = Bench::HeldBy("other");
+  held.revisions = "tried b pod";
+  bench.server.CreateByHand(held);
+  bench.Step(Tick{});
+  bench.Deliver();
+  bench.Step(Drain{});
+  ASSERT_EQ(bench.InFlight(), RequestKind::kWant);
+  bench.FailWith(ErrorCode::kConflict);
+  ASSERT_EQ(bench.InFlight(), RequestKind::kRead);
+  bench.FailWith(ErrorCode::kForbidden, std::chrono::seconds(6));
+  EXPECT_TRUE(bench.core.Snapshot().finished);
+}
+
+TEST(DryRun, ThatSucceedsShowsTheRecordAndSoPostponesTheNextRead) {
+  AuthorityOptions options = Bench::Options();
+  options.check_writes = true;
+  Bench bench(options);
+  bench.server.CreateByHand(Bench::HeldBy("other"));
+  bench.Step(Tick{});
+  bench.Deliver();
+  ASSERT_EQ(bench.InFlight(), RequestKind::kCheck);
+  bench.Deliver(std::chrono::milliseconds(1500));
+  bench.Run(std::chrono::seconds(1));
+  EXPECT_FALSE(bench.request);
+}
+
 }  // namespace
 }  // namespace tenure
