@@ -51,6 +51,19 @@ TEST_F(BesideADeadHolder, FailuresBeforeItsLastRenewalDoNotCount) {
   EXPECT_EQ(Told(), Certainty::kHeld);
 }
 
+TEST_F(BesideADeadHolder, ASuspensionBetweenOutagesDoesNotShortenItsTime) {
+  FailNextRead();
+  RunAnswering(seconds(2));
+  now.instant.boot += seconds(60);
+  Step(Tick{});
+  const Duration woke = now.instant.boot;
+  while (now.instant.boot < woke + seconds(16)) FailNextRead();
+  RunAnswering(seconds(5));
+  EXPECT_NE(Told(), Certainty::kHeld);
+  RunAnswering(seconds(11));
+  EXPECT_EQ(Told(), Certainty::kHeld);
+}
+
 TEST_F(BesideADeadHolder, NoDryRunIsNeededOnceItHasMissedItsTry) {
   std::string writes;
   for (int i = 0; i < 1000 && writes.size() < 8; ++i) {

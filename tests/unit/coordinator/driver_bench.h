@@ -84,7 +84,8 @@ class DriverBench {
                        LeaseSetPolicy policy = LeaseSetPolicy::kAll,
                        bool with_watch = true,
                        const std::string& preset = "default",
-                       Duration step_aside_after = Duration::max())
+                       Duration step_aside_after = Duration::max(),
+                       bool await_decision = false)
       : board(names), stores(names.size()), watches(names.size()) {
     now.instant = Instant{std::chrono::hours(2), std::chrono::hours(1)};
     now.wall.since_epoch = std::chrono::hours(24 * 365 * 56);
@@ -95,6 +96,7 @@ class DriverBench {
       lease.options.identity = "me";
       lease.options.times = *TimesForPreset(preset);
       lease.options.step_aside_after = step_aside_after;
+      lease.options.await_decision = await_decision;
       lease.store = &stores[i];
       lease.watch = with_watch ? &watches[i] : nullptr;
       leases.push_back(std::move(lease));

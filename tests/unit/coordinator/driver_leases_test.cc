@@ -216,8 +216,9 @@ TEST(DriverLeases, AreFinishedWhenEachIs) {
   EXPECT_TRUE(bench.driver->Finished());
 }
 
-TEST(DriverLeases, AllStayHeldWhileThePodIsStopping) {
-  Bench bench({"a", "b"});
+TEST(DriverLeases, AllStayHeldAndSayStuckWhileAJobsPodIsStopping) {
+  Bench bench({"a", "b"}, LeaseSetPolicy::kAll, true, "default", seconds(5),
+              true);
   bench.Pump();
   AnswerReads(bench);
   bench.AnswerWrite(0);
@@ -227,8 +228,13 @@ TEST(DriverLeases, AllStayHeldWhileThePodIsStopping) {
                         [&](ControlReply) { answered = true; });
   bench.Pump();
   EXPECT_TRUE(answered);
-  EXPECT_EQ(bench.Ask(0).certainty, Certainty::kHeld);
-  EXPECT_EQ(bench.Ask(1).certainty, Certainty::kHeld);
+  bench.Pass(seconds(4));
+  bench.Pump();
+  for (const std::size_t i : {0U, 1U}) {
+    EXPECT_EQ(bench.Ask(i).certainty, Certainty::kHeld);
+    ASSERT_EQ(bench.InFlight(i), RequestKind::kRenew);
+    EXPECT_TRUE(bench.stores[i].in_flight->write.activity.contains("stuck"));
+  }
 }
 
 TEST(DriverLeases, AnUrgentCallerShortensTheTurnsOfOtherPods) {
