@@ -72,6 +72,7 @@ NOT_COVERED = (
     "O6's metric for --direct and for a new pod at each tick: no sidecar lives to be scraped",
     "O5 within the allowances of checker.LIMITS: races and thread pools cause as much",
     "O4's turns over several calls that time out: each wait is judged by itself",
+    "O4 for a try, or a timeout below the hold, beside a broken pod's holds: both can starve",
     "how long a call takes to return after its work, unless another call waits meanwhile",
     "the rest of a scenario after its first violation",
 )
