@@ -29,6 +29,7 @@ def listed(root: pathlib.Path) -> set[str]:
     )
     paths = [root / "sidecar" / name for name in more]
     paths += [path for name in folders for path in root.glob(f"sidecar/**/{name}/**/*.cc")]
+    paths = [path for path in paths if path.name != "build_info.cc"]
     for name in targets:
         path = name.strip('"').replace("${PROJECT_SOURCE_DIR}", str(root))
         paths.append(root / "tests/fuzz" / path)
