@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from administrator import Administrator
 from cluster import PATHS
+from policy_reload import wait_for_reload
 from test_check import FAILED, check
 from tests.harness.control_plane import ApiError
 from tests.harness.fixtures import started  # noqa: F401
@@ -226,7 +227,7 @@ def test_removing_the_entry_revokes_it_and_uninstalling_does_not(admin: Administ
 @pytest.mark.parametrize("source", ["check", "policy", "inject"])
 def test_remedy(admin: Administrator, source: str) -> None:
     """Each of the three grants what a group needs."""
-    check(admin, "--wait")  # the fixture waits only for a policy that survives an uninstall
+    wait_for_reload(admin.server)  # neither the fixture nor `check` waits for tenure-group-rights
     admin.add_account("worker")
     template = pod_template({"group": "orders"}, serviceAccountName="worker")
     template["spec"]["automountServiceAccountToken"] = False
@@ -236,7 +237,8 @@ def test_remedy(admin: Administrator, source: str) -> None:
     refusal = admin.run(create, 1)
     (finding,) = check(admin, code=FAILED)["permissions"]["findings"]
     assert "which a group needs" in finding["message"]
-    inject = f"tenure inject --image=a:1 -o rbac {admin.folder}/pod.json | kubectl apply -f -"
+    flags = "--image=a:1 --accept=missing-gate -o rbac"
+    inject = f"tenure inject {flags} {admin.folder}/pod.json | kubectl apply -f -"
     remedy = {"check": finding["remedy"], "policy": refusal}.get(source)
     admin.run(remedy.rpartition("of the namespace: ")[2] if remedy else inject)
     check(admin, "--wait")
