@@ -60,7 +60,7 @@ LONG = {
         "client_python_frameworks", "client_java_maven", "clients::writes_with_the_generation_*",
         "nightly_billing",
     ),
-    "charts": ("upgrade", "equivalence", "earlier_releases", "guides"),
+    "charts": ("night", "upgrade", "equivalence", "earlier_releases", "guides"),
     "fences": ("postgresql_drivers", "accounts", "accounts_dri*", "setups_postgresql"),
     "checks": ("workers", "fuzz_link"),
     "compat": ("earlier_behaviours::without_take_turns_*", "interface", "work_done"),
