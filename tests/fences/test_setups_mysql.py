@@ -189,7 +189,10 @@ class TestOnMysql:
         assert "needs CONNECTION_ADMIN" in db.client(db.sql(), db.installer).stderr
         run_released(db, "34f421ad")
         assert "needs CONNECTION_ADMIN" in db.client(db.sql(), db.installer).stderr
-        db.install("--remove")
+        db.admin(f"REVOKE TRIGGER ON *.* FROM {db.installer}")
+        assert "removal needs TRIGGER" in db.client(db.sql("--remove"), db.installer).stderr
+        db.admin(f"GRANT TRIGGER ON *.* TO {db.installer}")
+        assert "removed the fence" in db.install("--remove")
         db.admin(f"GRANT CONNECTION_ADMIN ON *.* TO {inner}")
         assert problems(db.install()) == [] and objections(db, dev) == {}
         db.admin(f"REVOKE CONNECTION_ADMIN ON *.* FROM {inner}")
