@@ -167,7 +167,7 @@ verify-tools: build test-tools
 	  $(if $(filter integration% asan,$(PARTS)),browser) $(if $(filter examples%,$(PARTS)),frameworks)
 ifneq ($(filter fences% pods-mysql,$(PARTS)),)
 	@tools/install_packages.sh more-stores
-	@tests/fences/install_servers.sh consul moto dynamodb mysql || true
+	@tests/fences/install_servers.sh $(if $(filter fences%,$(PARTS)),consul moto dynamodb) mysql || true
 endif
 
 # make sim SEEDS=100000 runs long.
