@@ -211,7 +211,9 @@ def test_a_command_that_cannot_be_run_displaces_nobody(pod, log):
     pod("a1").wait_until_ready()
     new = pod("b1", program="/nothere")
     renewals = pod("a2").sidecar.status
-    eventually(lambda: renewals().get("holderSilentMs") is not None and len(new.results) > 20)
+    eventually(lambda: renewals().get("holderSilentMs") is not None)
+    for _ in range(5):  # at least 4 s, which is several rebalance delays
+        new.wait_for_probes()
     assert (log(), new.state(), any(new.results)) == (["start a1"], "untried", False)
 
 
