@@ -216,24 +216,28 @@ TEST(DriverLeases, AreFinishedWhenEachIs) {
   EXPECT_TRUE(bench.driver->Finished());
 }
 
-TEST(DriverLeases, AllStayHeldAndSayStuckWhileAJobsPodIsStopping) {
-  Bench bench({"a", "b"}, LeaseSetPolicy::kAll, true, "default", seconds(5),
-              true);
-  bench.Pump();
-  AnswerReads(bench);
-  bench.AnswerWrite(0);
-  bench.AnswerWrite(1);
-  bool answered = false;
-  bench.driver->Control({ControlRequest::Kind::kPodStopping, 0, 0},
-                        [&](ControlReply) { answered = true; });
-  bench.Pump();
-  EXPECT_TRUE(answered);
-  bench.Pass(seconds(4));
-  bench.Pump();
-  for (const std::size_t i : {0U, 1U}) {
-    EXPECT_EQ(bench.Ask(i).certainty, Certainty::kHeld);
-    ASSERT_EQ(bench.InFlight(i), RequestKind::kRenew);
-    EXPECT_TRUE(bench.stores[i].in_flight->write.activity.contains("stuck"));
+TEST(DriverLeases, AllStayHeldWhileThePodIsStoppingAndAJobsSayStuck) {
+  for (const bool job : {false, true}) {
+    SCOPED_TRACE(job);
+    Bench bench({"a", "b"}, LeaseSetPolicy::kAll, true, "default",
+                job ? seconds(5) : Duration::max(), job);
+    bench.Pump();
+    AnswerReads(bench);
+    bench.AnswerWrite(0);
+    bench.AnswerWrite(1);
+    bool answered = false;
+    bench.driver->Control({ControlRequest::Kind::kPodStopping, 0, 0},
+                          [&](ControlReply) { answered = true; });
+    bench.Pump();
+    EXPECT_TRUE(answered);
+    bench.Pass(seconds(4));
+    bench.Pump();
+    for (const std::size_t i : {0U, 1U}) {
+      EXPECT_EQ(bench.Ask(i).certainty, Certainty::kHeld);
+      ASSERT_EQ(bench.InFlight(i), RequestKind::kRenew);
+      const std::string& activity = bench.stores[i].in_flight->write.activity;
+      EXPECT_EQ(activity.contains("stuck"), job);
+    }
   }
 }
 
