@@ -68,9 +68,10 @@ def draw(number: int) -> History:
 
 
 def script(history: History, life: PodLife, origin: float, lives: list[PodLife]) -> str:
-    """Only the first index of a Job has its fault."""
+    """Only the first index of a Job has its fault. CronJobs keep firing after the last night."""
     fired = int(life.job.rpartition("-")[2]) * 60
-    fault = history.faults[round(fired - origin) // 60] if life.index in ("", "0") else ""
+    night = round(fired - origin) // 60
+    fault = history.faults[night] if night < NIGHTS and life.index in ("", "0") else ""
     retried = any(other.job == life.job and other.failed for other in lives)
     return {
         "fails": "exit 3",
