@@ -23,16 +23,25 @@ slices() { # NAME COUNT COMMAND: the command ends with a suite, whose tests the 
 }
 
 # The counts of the suites that scale. The caller's variables override them.
+seeds=${TENURE_SIM_SEEDS:-50000}
 soak="env"
-for count in TENURE_{SIM_SEEDS=50000,GROUP_SEEDS=20000,EXHAUSTIVE_DEPTH=9,MODEL_MORE=1} \
+for count in TENURE_{SIM_SEEDS=$seeds,GROUP_SEEDS=20000,EXHAUSTIVE_DEPTH=9,MODEL_MORE=1} \
   TENURE_{TRIALS=20,EXEC_TRIALS=200,LOCK_GRANTS=10000,SCHEDULER_TICKS=100} \
   TENURE_{STORES=all,STORE_TRIALS=20}; do
   [[ -v ${count%=*} ]] || soak+=" $count"
 done
 
-longest=GroupSim.EveryGuaranteeHoldsUnderFaults # it takes as long as all other simulations
-part sim "$soak GTEST_FILTER=-$longest $run sim"
-part group-sim "$soak GTEST_FILTER=$longest $run sim"
+# Each of these takes as long as all other simulations.
+groups_test=GroupSim.EveryGuaranteeHoldsUnderFaults
+rollouts_test=RolloutHistories.KeepEveryProperty
+part sim "$soak GTEST_FILTER=-$groups_test:$rollouts_test $run sim"
+part group-sim "$soak GTEST_FILTER=$groups_test $run sim"
+# It uses one core, and would reach the limit on a slow one.
+half=$(((seeds + 1) / 2))
+for number in 1 2; do
+  share="TENURE_SIM_FIRST=$((${TENURE_SIM_FIRST:-1} + (number - 1) * half)) TENURE_SIM_SEEDS=$half"
+  part "rollout-sim-$number" "$soak $share GTEST_FILTER=$rollouts_test $run sim"
+done
 part exhaustive "$soak $run exhaustive"
 part model "$soak $run model"
 part unit "$run unit golden canaries checks"

@@ -98,6 +98,13 @@ def test_a_caller_can_lower_one_count_and_the_sanitizers_get_none(soak):
     assert soak.ran == ["sim", "7", "20000", "asan"]
 
 
+def test_the_rollout_simulations_share_the_seeds(soak):
+    (soak.folder / "sim").write_text("echo $TENURE_SIM_FIRST+$TENURE_SIM_SEEDS >>../ran")
+    assert (soak("rollout-sim"), soak.ran) == (0, ["sim", "1+25000", "sim", "25001+25000"])
+    soak("rollout-sim", TENURE_SIM_FIRST="100", TENURE_SIM_SEEDS="7")
+    assert soak.ran == ["sim", "100+4", "sim", "104+4"]
+
+
 def test_only_a_tag_draws_the_mutants_with_a_fixed_seed(soak):
     with (soak.clone / "Makefile").open("a") as rules:
         rules.write("mutants:\n\t@echo seed=$(SEED) >>../ran\n")
@@ -127,4 +134,4 @@ def test_an_edit_during_a_part_discards_its_result(soak, edit):
     (soak.folder / "exhaustive").write_text(edit)
     assert soak() == 75
     (soak.clone / "new.cc").unlink(missing_ok=True)
-    assert soak.finished() == ["sim", "group-sim"]
+    assert soak.finished() == ["sim", "group-sim", "rollout-sim-1", "rollout-sim-2"]

@@ -70,7 +70,7 @@ Findings FindingsOf(std::uint64_t seed) {
 }
 
 // These are too rare for a short run. If one no longer shows, find another seed
-// with `make verify PARTS=sim`, or delete its branch of the oracle.
+// with `make verify PARTS=rollout-sim`, or delete its branch of the oracle.
 TEST(RolloutHistories, StillShowEachRareExcuse) {
   EXPECT_THAT(FindingsOf(4767).excuses, Contains(HasSubstr("dependency")));
   EXPECT_THAT(FindingsOf(16019).excuses, Contains(HasSubstr("attempt short")));
