@@ -121,6 +121,8 @@ endfunction()
 # tenure_relabel_tests(<program> <filter> <label>): the tests that match the GoogleTest
 # filter run under this label instead of the program's. Once for a program.
 function(tenure_relabel_tests program filter label)
-  set_tests_properties(${program} PROPERTIES ENVIRONMENT "GTEST_FILTER=-${filter}")
+  # The caller's GTEST_FILTER still counts. If that excludes tests, it must end with a colon.
+  set_tests_properties(${program} PROPERTIES
+    ENVIRONMENT_MODIFICATION "GTEST_FILTER=string_append:-:${filter}")
   _tenure_add_test(${program}_${label} ${program} ${label} "--gtest_filter=${filter}")
 endfunction()

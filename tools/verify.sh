@@ -34,7 +34,7 @@ done
 # Each of these takes as long as all other simulations.
 groups_test=GroupSim.EveryGuaranteeHoldsUnderFaults
 rollouts_test=RolloutHistories.KeepEveryProperty
-part sim "$soak GTEST_FILTER=-$groups_test:$rollouts_test $run sim"
+part sim "$soak GTEST_FILTER=-$groups_test:$rollouts_test: $run sim"
 part group-sim "$soak GTEST_FILTER=$groups_test $run sim"
 # It uses one core, and would reach the limit on a slow one.
 half=$(((seeds + 1) / 2))

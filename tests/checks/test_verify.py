@@ -1,5 +1,6 @@
 """`make verify` keeps each part's result, and a later call continues."""
 
+import json
 import os
 import shutil
 import signal
@@ -103,6 +104,15 @@ def test_the_rollout_simulations_share_the_seeds(soak):
     assert (soak("rollout-sim"), soak.ran) == (0, ["sim", "1+25000", "sim", "25001+25000"])
     soak("rollout-sim", TENURE_SIM_FIRST="100", TENURE_SIM_SEEDS="7")
     assert soak.ran == ["sim", "100+4", "sim", "104+4"]
+
+
+def test_ctest_does_not_replace_the_filter_of_a_part():
+    build = os.environ.get("TENURE_BUILD", tree.ROOT / "build/dev")
+    listing = subprocess.check_output(["ctest", "--test-dir", build, "--show-only=json-v1"])
+    properties = [one for test in json.loads(listing)["tests"] for one in test["properties"]]
+    assert properties
+    variables = [one["value"] for one in properties if one["name"] == "ENVIRONMENT"]
+    assert "GTEST_FILTER" not in str(variables)
 
 
 def test_only_a_tag_draws_the_mutants_with_a_fixed_seed(soak):
