@@ -9,8 +9,7 @@ other parts.
 Rings of C++ tests run under ctest and are counted from GoogleTest's reports;
 rings in Python run under pytest and are counted from its JUnit report. A ring
 that produced no result is a failure, and so is a program that reported success
-and then exited badly. The exit code is 0 only if something passed and nothing
-failed.
+and then exited badly. The exit code is 0 only if a test ran and none failed.
 
 A known failure is a test that shows a listed fault of the product: an xfail in pytest, or
 the property `known_failure` in GoogleTest. The closing line adds their number, if any.
@@ -332,7 +331,7 @@ def main(arguments):
         with open(options.tally, "a", encoding="utf-8") as tally:
             tally.write(f"{ending}\n")
     print(ending)
-    return 0 if total.passed and not total.failures else 1
+    return 0 if (total.passed or total.known) and not total.failures else 1
 
 
 if __name__ == "__main__":

@@ -95,7 +95,7 @@ lanes() {
   wait
 }
 
-# Prints the times, every failure and one total. Succeeds if something passed and nothing failed.
+# Prints the times, every failure and one total. Succeeds if a test ran and none failed.
 report() {
   echo >&2
   awk -v seconds="$SECONDS" '
@@ -105,5 +105,5 @@ report() {
     END {printf "this call took %d min %d s\n%s", seconds / 60, seconds % 60, failures
          printf "%d passed, %d failed, %d skipped", passed, failed, skipped
          print known ? ", " known " known failures" : ""
-         exit failed > 0 || passed == 0}' "$results"/*.result
+         exit failed > 0 || passed + known == 0}' "$results"/*.result
 }

@@ -98,6 +98,11 @@ def test_one_failure_or_only_skips_fail_the_run(tmp_path, monkeypatch, capsys):
         assert code == 1
 
 
+def test_a_run_of_only_known_failures_succeeds(tmp_path, monkeypatch, capsys):
+    code, lines, _ = run_main(tmp_path, monkeypatch, capsys, run.Count(known=["S.a: starves"]))
+    assert (code, lines[-1]) == (0, "0 passed, 0 failed, 0 skipped, 1 known failures")
+
+
 def test_known_failures_are_neither_passed_nor_skipped(tmp_path, monkeypatch, capsys):
     known = '<properties><property name="known_failure" value="starves"/></properties>'
     report = tmp_path / "r.xml"

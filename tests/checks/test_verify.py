@@ -106,6 +106,15 @@ def test_the_rollout_simulations_share_the_seeds(soak):
     assert soak.ran == ["sim", "100+4", "sim", "104+4"]
 
 
+@pytest.mark.parametrize(
+    "count, code",
+    [("0 passed, 0 failed, 0 skipped, 1 known failures", 0), ("0 passed, 0 failed, 1 skipped", 1)],
+)
+def test_a_known_failure_counts_as_a_test_that_ran_and_a_skip_does_not(soak, count, code):
+    (soak.folder / "sim").write_text(f"echo {count} >>$TENURE_TALLY")
+    assert (soak("rollout-sim-1"), soak.lines[-1]) == (code, count)
+
+
 def test_ctest_does_not_replace_the_filter_of_a_part():
     build = os.environ.get("TENURE_BUILD", tree.ROOT / "build/dev")
     listing = subprocess.check_output(["ctest", "--test-dir", build, "--show-only=json-v1"])
