@@ -59,7 +59,8 @@ class JobPod {
     scene_.queue.In(50ms, [this] { RunStartHook(); });
   }
   void Ask() {
-    const bool decided = Judge(server::IsDecided);
+    const bool decided = Judge(
+        [](const server::BoardView& view) { return server::IsDecided(view); });
     const bool held = node_.Ask(0).value().certainty == Certainty::kHeld;
     status = held ? 200 : 409;
     if (!decided) status = 503;
@@ -93,6 +94,7 @@ class AskingJobs : public testing::TestWithParam<std::uint64_t> {
     RunUntilHeld(world_, kPods, -1, world_.scene().now() + 1min);
     return pod;
   }
+  static bool Watches() { return GetParam() % 4 != 0; }
   void Run(Duration time) { world_.RunUntil(world_.scene().now() + time); }
   Duration UpTo(Duration most) {
     return world_.scene().chance.Between(100ms, most);
@@ -102,7 +104,7 @@ class AskingJobs : public testing::TestWithParam<std::uint64_t> {
   static WorldPlan Plan() {
     WorldPlan plan = CalmPlan(kPods, 1h);
     plan.seed = GetParam();
-    plan.watch = plan.seed % 4 != 0;
+    plan.watch = Watches();
     plan.traits.applications.assign(kPods, Application::kNeverAsks);
     plan.traits.jobs_ask = plan.traits.ends_after_application = true;
     return plan;
@@ -129,6 +131,19 @@ TEST_P(AskingJobs, WaitOutTheGracePeriodOfADeletedHolder) {
   Run(UpTo(2s));
   const JobPod& next = Start(1s);
   Run(grace + 20s);
+  EXPECT_EQ(next.status, 200);
+}
+
+// A kubelet often starts one pod before it begins to stop another.
+TEST_P(AskingJobs, WaitForADeletedHolderWhoseHookRunsAfterTheirStart) {
+  JobPod& hung = StartHolder(1s);
+  Run(1s + UpTo(1min));
+  ASSERT_EQ(hung.status, 200);
+  const JobPod& next = Start(100ms);
+  // Without a watch, what a pod reads may be a renew interval old.
+  Run(Watches() ? 2900ms : 900ms);
+  hung.Delete(30s);
+  Run(50s);
   EXPECT_EQ(next.status, 200);
 }
 

@@ -11,6 +11,9 @@ namespace {
 constexpr Duration kWhileBlocked = std::chrono::seconds(15);
 // For a holder's grace period, or for a few holders that get stuck in turn.
 constexpr Duration kBehindHolderInTransit = std::chrono::minutes(5);
+// A kubelet can take longer to run a deleted pod's preStop hook than to start
+// the next pod. Until then, that pod's renewals look like those of a rival.
+constexpr Duration kUntilStopHook = std::chrono::seconds(3);
 
 bool AnotherPodRenews(const AuthoritySnapshot& seen) {
   return seen.saw_holder_write && seen.holder != seen.identity;
@@ -20,17 +23,28 @@ bool IsInTransit(const AuthoritySnapshot& seen) {
   return seen.holder_stuck || seen.holder_unused;
 }
 
+bool MayPrecedeStopHook(const AuthoritySnapshot& seen, const Instant& now,
+                        Duration waited) {
+  const Duration age = seen.holder_alive_at == Instant{}
+                           ? Duration{0}
+                           : LongestElapsed(seen.holder_alive_at, now);
+  // The whole wait lasts only two lease durations.
+  const Duration lease = std::chrono::seconds(seen.lease_duration_seconds);
+  return waited < age + std::min(kUntilStopHook, lease / 2);
+}
+
 }  // namespace
 
-bool IsDecided(const BoardView& view) {
+bool IsDecided(const BoardView& view, Duration waited) {
   const auto held = [&](const LeaseView& lease) {
     return CertaintyAt(*lease.snapshot, view.now).certainty == Certainty::kHeld;
   };
   const auto taken = [&](const LeaseView& lease) {
     const AuthoritySnapshot& seen = *lease.snapshot;
     const CertaintyAnswer answer = CertaintyAt(seen, view.now);
-    const bool rival =
-        AnotherPodRenews(seen) && !seen.holder_of_own_job && !IsInTransit(seen);
+    const bool rival = AnotherPodRenews(seen) && !seen.holder_of_own_job &&
+                       !IsInTransit(seen) &&
+                       !MayPrecedeStopHook(seen, view.now.instant, waited);
     return answer.certainty == Certainty::kStandby &&
            std::string_view(answer.reason) != "silence" &&
            (rival || !seen.paused.empty());
@@ -57,7 +71,7 @@ bool DecisionWait::IsOver(const BoardView& view, Duration waited) {
   const bool blocked = std::ranges::any_of(view.leases, [](const auto& lease) {
     return !lease.snapshot->settled || !lease.snapshot->refusal.empty();
   });
-  return IsDecided(view) ||
+  return IsDecided(view, waited) ||
          waited >= (blocked ? std::min(timeout_, kWhileBlocked) : timeout_);
 }
 

@@ -12,8 +12,10 @@
 namespace tenure::server {
 
 // True if this pod holds what it needs, or is kept from it by a pause or by a
-// holder that it has seen at work. REQUIRES: `view` has all leases, in order.
-bool IsDecided(const BoardView& view);
+// holder that it has seen at work. With `waited`, the time since the sidecar's
+// start, the first renewals do not count: the holder's pod may be deleted and
+// not know yet. REQUIRES: `view` has all leases, in order.
+bool IsDecided(const BoardView& view, Duration waited = Duration::max());
 
 // Whether a live holder has not begun its work, or will not finish it.
 bool HolderIsInTransit(const BoardView& view);

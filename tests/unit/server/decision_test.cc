@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <utility>
 #include <vector>
 
 #include "tests/unit/server/scene.h"
@@ -19,7 +20,8 @@ AuthoritySnapshot BehindLiveHolder() {
 
 bool DecidedWith(const std::vector<AuthoritySnapshot>& snapshots,
                  LeaseSetPolicy policy = LeaseSetPolicy::kAll,
-                 Duration after = seconds(1)) {
+                 Duration after = seconds(1),
+                 Duration waited = Duration::max()) {
   std::vector<LeaseView> leases;
   leases.reserve(snapshots.size());
   for (const AuthoritySnapshot& one : snapshots) leases.push_back({"a", &one});
@@ -27,7 +29,7 @@ bool DecidedWith(const std::vector<AuthoritySnapshot>& snapshots,
   view.leases = leases;
   view.lease_set = policy;
   view.now = At(after);
-  return IsDecided(view);
+  return IsDecided(view, waited);
 }
 
 TEST(JobDecision, NeedsATermALiveRivalOrAPause) {
@@ -95,6 +97,7 @@ TEST(JobDecision, ALaterQueryGets409OnlyForALiveRival) {
   scene.options().decision_timeout = seconds(6);
   scene.Start();
   scene.Publish(BehindLiveHolder());
+  scene.SetNow(seconds(3));
   EXPECT_EQ(StatusOf(scene.Probe().Get("/decidedz")), 200);
   scene.Publish(Standby("", 0));
   EXPECT_EQ(StatusOf(scene.Status().Get("/v1/generation")), 503);
@@ -102,6 +105,36 @@ TEST(JobDecision, ALaterQueryGets409OnlyForALiveRival) {
   EXPECT_EQ(StatusOf(scene.Status().Get("/v1/generation")), 409);
   scene.Publish(Standby("", 0));
   EXPECT_EQ(StatusOf(scene.Status().Get("/v1/generation")), 503);
+}
+
+TEST(JobDecision, OnlyARenewalAfterTheTimeForAStopHookEndsTheWait) {
+  for (const auto& [lease, hook] :
+       {std::pair{60, seconds(3)}, std::pair{15, seconds(3)},
+        std::pair{2, seconds(1)}}) {
+    Scene scene;
+    scene.options().decision_timeout = seconds(2 * lease);
+    scene.Start();
+    scene.SetNow(seconds(3));
+    AuthoritySnapshot seen = BehindLiveHolder();
+    seen.lease_duration_seconds = lease;
+    seen.holder_alive_at = At(hook - milliseconds(1)).instant;
+    scene.Publish(seen);
+    EXPECT_EQ(StatusOf(scene.Probe().Get("/decidedz")), 503) << lease;
+    seen.holder_alive_at = At(hook).instant;
+    scene.Publish(seen);
+    EXPECT_EQ(StatusOf(scene.Probe().Get("/decidedz")), 200) << lease;
+  }
+}
+
+TEST(JobDecision, AnEarlyRenewalDelaysNeitherAHeldSlotNorAPause) {
+  const auto decided = [](const std::vector<AuthoritySnapshot>& slots) {
+    return DecidedWith(slots, LeaseSetPolicy::kAny, seconds(1), seconds(1));
+  };
+  AuthoritySnapshot paused = BehindLiveHolder();
+  paused.paused = "maintenance";
+  EXPECT_FALSE(decided({BehindLiveHolder()}));
+  EXPECT_TRUE(decided({BehindLiveHolder(), Held(41)}));
+  EXPECT_TRUE(decided({paused}));
 }
 
 TEST(JobDecision, APodOfTheSameJobOrOneThatNeverStartedIsNoRival) {
